@@ -25,10 +25,12 @@ import dev.weir.broker.kafka.records.ListOffsetsHandler;
 import dev.weir.broker.kafka.records.MetadataHandler;
 import dev.weir.broker.kafka.records.OffsetForLeaderEpochHandler;
 import dev.weir.broker.kafka.records.ProduceHandler;
+import dev.weir.broker.kafka.transaction.TransactionHandlerRegistrar;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProducerIdService;
 import dev.weir.broker.reassignment.ReassignmentService;
+import dev.weir.broker.transaction.TransactionService;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.Endpoint;
@@ -55,6 +57,7 @@ record KafkaAdapterFactory(
         ReplicaDiskUsageService usages,
         QuorumProgressService quorum,
         GroupService groups,
+        TransactionService transactions,
         StreamTimer timers) {
 
     /// Creates an adapter for the client listener, or for the internal listener, which serves nodes
@@ -85,7 +88,8 @@ record KafkaAdapterFactory(
         var handlers = new KafkaHandlerRegistry(metadata::areTransactionsEnabled);
         registerDataHandlers(handlers, node);
         new AdminHandlerRegistrar(admin, reassignments, node, usages, quorum).register(handlers);
-        GroupHandlerRegistrar.register(handlers, groups, node);
+        GroupHandlerRegistrar.register(handlers, groups, transactions, node);
+        TransactionHandlerRegistrar.register(handlers, transactions, node);
         return handlers;
     }
 

@@ -295,6 +295,7 @@ public final class ServiceWiring implements AutoCloseable {
                         usages,
                         quorum,
                         groups,
+                        transactions.service(),
                         timers);
     }
 

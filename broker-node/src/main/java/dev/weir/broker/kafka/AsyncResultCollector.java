@@ -4,6 +4,8 @@ package dev.weir.broker.kafka;
 import org.apache.kafka.common.protocol.Message;
 
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -13,7 +15,34 @@ import java.util.function.Function;
 /// the response, within the memory limit for responses.
 public final class AsyncResultCollector {
 
+    /// The maximum number of elements of one request that are in flight at a coordinator. It bounds
+    /// their memory use and keeps them from delaying other clients' requests.
+    private static final int MAX_IN_FLIGHT = 256;
+
     private AsyncResultCollector() {}
+
+    /// Like [#collect], but starts only a limited number of elements at a time.
+    public static <Q, R> CompletableFuture<List<R>> collectInBatches(
+            KafkaCall call, Collection<Q> requests, Function<Q, CompletableFuture<R>> work) {
+        var elements = List.copyOf(requests);
+        var results = new ArrayList<R>();
+        var done = CompletableFuture.<Void>completedFuture(null);
+        for (int from = 0; from < elements.size(); from += MAX_IN_FLIGHT) {
+            var batch = elements.subList(from, Math.min(elements.size(), from + MAX_IN_FLIGHT));
+            done =
+                    done.thenCompose(_ -> collectDistinct(call, batch, work))
+                            .thenAccept(results::addAll);
+        }
+        return done.thenApply(_ -> results);
+    }
+
+    private static <Q, R> CompletableFuture<List<R>> collectDistinct(
+            KafkaCall call, List<Q> batch, Function<Q, CompletableFuture<R>> work) {
+        // Duplicate elements share one result.
+        var results = new HashMap<Q, CompletableFuture<R>>();
+        return AsyncResultCollector.<Q, R>collect(
+                call, batch, each -> results.computeIfAbsent(each, work));
+    }
 
     /// Starts the work for each element, and reserves memory for each result as soon as it
     /// completes.

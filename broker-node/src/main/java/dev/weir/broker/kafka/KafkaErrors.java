@@ -113,6 +113,6 @@ public final class KafkaErrors {
                         || (error.reason() == ErrorReason.INVALID_REQUEST
                                 && error.violations().stream()
                                         .anyMatch(field -> field.subject().equals("partition")));
-        return isUnknown ? Errors.UNKNOWN_TOPIC_OR_PARTITION : of(error.reason());
+        return isUnknown ? Errors.UNKNOWN_TOPIC_OR_PARTITION : of(error);
     }
 }

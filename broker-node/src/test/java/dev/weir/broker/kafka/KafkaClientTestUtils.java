@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -62,6 +64,60 @@ final class KafkaClientTestUtils {
             }
         }
         return read;
+    }
+
+    /// Returns a producer that has initialized its transactional id.
+    static KafkaProducer<String, String> transactionalProducer(
+            String bootstrap, String id, int timeoutMs) {
+        Map<String, Object> config =
+                Map.of(
+                        "bootstrap.servers",
+                        bootstrap,
+                        "transactional.id",
+                        id,
+                        "transaction.timeout.ms",
+                        timeoutMs,
+                        "linger.ms",
+                        0,
+                        "retry.backoff.ms",
+                        10);
+        var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
+        producer.initTransactions();
+        return producer;
+    }
+
+    /// Reads the committed values of partition 0. Waits for the transactions that are open now.
+    static List<String> readCommitted(String bootstrap, String topic) {
+        var partition = new TopicPartition(topic, 0);
+        long endOffset;
+        try (var consumer = consumer(bootstrap, "read_uncommitted")) {
+            endOffset = consumer.endOffsets(List.of(partition)).get(partition);
+        }
+        var read = new ArrayList<String>();
+        try (var consumer = consumer(bootstrap, "read_committed")) {
+            consumer.assign(List.of(partition));
+            consumer.seek(partition, 0);
+            long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
+            while (consumer.position(partition) < endOffset) {
+                assertThat(System.nanoTime())
+                        .as("a transaction is still open")
+                        .isLessThan(deadlineNs);
+                consumer.poll(Duration.ofMillis(10)).forEach(record -> read.add(record.value()));
+            }
+        }
+        return read;
+    }
+
+    static KafkaConsumer<String, String> consumer(String bootstrap, String isolationLevel) {
+        Map<String, Object> config =
+                Map.of(
+                        "bootstrap.servers",
+                        bootstrap,
+                        "isolation.level",
+                        isolationLevel,
+                        "fetch.max.wait.ms",
+                        10);
+        return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
     }
 
     /// Seeks to `offset` in partition 0 with `auto.offset.reset=earliest` and a `client.rack`.

@@ -62,7 +62,8 @@ class KafkaClientVersionsTest {
                                         .getConstructor()
                                         .newInstance();
                 assertThat(application.apply("127.0.0.1:" + node.node().port()))
-                        .isEqualTo("200 read, 200 committed");
+                        // The last marker may not have been read when the offsets are committed.
+                        .matches("205 read, 2(19|20) committed");
             } finally {
                 thread.setContextClassLoader(before);
             }

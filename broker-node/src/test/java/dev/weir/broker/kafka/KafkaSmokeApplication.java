@@ -16,11 +16,12 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.function.UnaryOperator;
 
-/// A small Kafka application that creates a topic, produces to it, and consumes it in a group. It
-/// uses only APIs that every tested version of the Java client has.
+/// A small Kafka application that creates a topic, produces to it with and without transactions,
+/// and consumes it in a group. It uses only APIs that every tested version of the Java client has.
 public final class KafkaSmokeApplication implements UnaryOperator<String> {
 
     private static final int RECORDS = 200;
+    private static final int TRANSACTIONS = 5;
     private static final String NAME = "program";
     private static final long TIMEOUT_NS = 30_000_000_000L;
 
@@ -34,6 +35,7 @@ public final class KafkaSmokeApplication implements UnaryOperator<String> {
         try (var admin = AdminClient.create(settings)) {
             admin.createTopics(List.of(new NewTopic(NAME, 3, (short) 1))).all().get();
             write(bootstrap);
+            writeInTransactions(bootstrap);
             var read = read(bootstrap);
             var committed =
                     admin
@@ -69,18 +71,43 @@ public final class KafkaSmokeApplication implements UnaryOperator<String> {
         }
     }
 
+    /// Aborts as many records as it commits.
+    private static void writeInTransactions(String bootstrap) {
+        Map<String, Object> settings =
+                Map.of("bootstrap.servers", bootstrap, "transactional.id", NAME);
+        var strings = new StringSerializer();
+        try (var producer = new KafkaProducer<>(settings, strings, strings)) {
+            producer.initTransactions();
+            for (int i = 0; i < 2 * TRANSACTIONS; i++) {
+                producer.beginTransaction();
+                producer.send(new ProducerRecord<>(NAME, "key", "transaction " + i));
+                producer.flush();
+                if (i % 2 == 0) {
+                    producer.abortTransaction();
+                } else {
+                    producer.commitTransaction();
+                }
+            }
+        }
+    }
+
     private static int read(String bootstrap) {
         Map<String, Object> settings =
                 Map.of(
-                        "bootstrap.servers", bootstrap,
-                        "group.id", NAME,
-                        "auto.offset.reset", "earliest");
+                        "bootstrap.servers",
+                        bootstrap,
+                        "group.id",
+                        NAME,
+                        "isolation.level",
+                        "read_committed",
+                        "auto.offset.reset",
+                        "earliest");
         var strings = new StringDeserializer();
         try (var consumer = new KafkaConsumer<>(settings, strings, strings)) {
             consumer.subscribe(List.of(NAME));
             var read = 0;
             var endNs = System.nanoTime() + TIMEOUT_NS;
-            while (read < RECORDS && System.nanoTime() < endNs) {
+            while (read < RECORDS + TRANSACTIONS && System.nanoTime() < endNs) {
                 read += consumer.poll(Duration.ofMillis(100)).count();
             }
             consumer.commitSync();

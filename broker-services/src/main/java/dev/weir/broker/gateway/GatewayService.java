@@ -16,6 +16,7 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.broker.transaction.TransactionCoordinator;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
@@ -116,9 +117,18 @@ public final class GatewayService {
 
     /// Returns the partition whose leader coordinates a group, or empty before the first group.
     public Optional<RouteTarget> coordinator(String group) {
-        var topic = OFFSETS_TOPIC.find(image.get());
-        return topic.map(
-                found -> target(found, CoordinatorTopic.partitionOf(group, found).partition()));
+        return coordinator(OFFSETS_TOPIC, group);
+    }
+
+    /// Returns the partition whose leader coordinates a transactional id, or empty before the first
+    /// such id.
+    public Optional<RouteTarget> transactionCoordinator(String transactionalId) {
+        return coordinator(TransactionCoordinator.STATE_TOPIC, transactionalId);
+    }
+
+    private Optional<RouteTarget> coordinator(CoordinatorTopic topic, String key) {
+        return topic.find(image.get())
+                .map(found -> target(found, CoordinatorTopic.partitionOf(key, found).partition()));
     }
 
     /// Returns all partitions whose leaders coordinate groups.

@@ -107,6 +107,15 @@ public final class LocalTransactionService {
                                         .identity());
     }
 
+    /// Initializes an id that has expired for a Kafka client that does not repeat its timeout. It
+    /// gets the maximum, so that no transaction is aborted earlier than the client has asked for.
+    ///
+    /// @return fails with `PRODUCER_FENCED` if another instance has initialized the id meanwhile
+    public CompletableFuture<ProducerIdentity> initExpired(
+            String id, ProducerIdentity previous, String clientId, RequestContext caller) {
+        return init(id, maxTimeoutMs, Optional.of(previous), Optional.empty(), clientId, caller);
+    }
+
     private static String describeClient(RequestContext caller, String clientId) {
         var text =
                 caller.principal().name()

@@ -21,12 +21,10 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
-import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.ListConfigResourcesRequestData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
-import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -52,7 +50,6 @@ public record AdminHandlerRegistrar(
         new AclHandlers(adminServices.acls()).register(handlers);
         new ScramCredentialHandlers(adminServices.users()).register(handlers);
         new ClientQuotaHandlers(adminServices.quotas()).register(handlers);
-        registerUnsupportedHandlers(handlers);
     }
 
     private void registerTopicHandlers(KafkaHandlerRegistry handlers) {
@@ -147,16 +144,5 @@ public record AdminHandlerRegistrar(
                         KafkaApi.ALTER_PARTITION_REASSIGNMENTS,
                         AlterPartitionReassignmentsRequestData::new,
                         new AlterPartitionReassignmentsHandler(reassignments, node));
-    }
-
-    private void registerUnsupportedHandlers(KafkaHandlerRegistry handlers) {
-        handlers.register(
-                        KafkaApi.LIST_TRANSACTIONS,
-                        ListTransactionsRequestData::new,
-                        UnsupportedFeatureHandlers::handleTransactions)
-                .register(
-                        KafkaApi.DESCRIBE_TRANSACTIONS,
-                        DescribeTransactionsRequestData::new,
-                        UnsupportedFeatureHandlers::handleTransactions);
     }
 }

@@ -9,6 +9,10 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.kafka.KafkaApi;
 
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -19,10 +23,14 @@ import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeProducersResponseData;
+import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
@@ -52,7 +60,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /// Defines how the gateway splits, retries and merges each API that must reach a partition leader
-/// or a group coordinator.
+/// or a coordinator.
 ///
 /// @param handlers this node's handlers, configured to advertise a single broker
 public record GatewayApis(GatewayService service, KafkaHandlerRegistry handlers) {
@@ -66,6 +74,7 @@ public record GatewayApis(GatewayService service, KafkaHandlerRegistry handlers)
         wrap(KafkaApi.FETCH, FetchResponseData::new, GatewayApis::fetch);
         registerPartitionLookups();
         registerGroupLists();
+        registerTransactions();
         groupChange(KafkaApi.JOIN_GROUP, JoinGroupRequestData::groupId, JoinGroupResponseData::new);
         groupChange(KafkaApi.SYNC_GROUP, SyncGroupRequestData::groupId, SyncGroupResponseData::new);
         groupChange(KafkaApi.HEARTBEAT, HeartbeatRequestData::groupId, HeartbeatResponseData::new);
@@ -164,6 +173,36 @@ public record GatewayApis(GatewayService service, KafkaHandlerRegistry handlers)
                 Splitter.toAllCoordinators(),
                 GatewayApis::mergeListings);
         wrap(KafkaApi.OFFSET_FETCH, OffsetFetchResponseData::new, GatewayApis::offsetFetch);
+    }
+
+    /// The handlers of the administrative APIs for transactions reach the coordinators themselves.
+    private void registerTransactions() {
+        transactionChange(
+                KafkaApi.INIT_PRODUCER_ID,
+                InitProducerIdRequestData::transactionalId,
+                InitProducerIdResponseData::new);
+        transactionChange(
+                KafkaApi.ADD_PARTITIONS_TO_TXN,
+                AddPartitionsToTxnRequestData::v3AndBelowTransactionalId,
+                AddPartitionsToTxnResponseData::new);
+        transactionChange(
+                KafkaApi.ADD_OFFSETS_TO_TXN,
+                AddOffsetsToTxnRequestData::transactionalId,
+                AddOffsetsToTxnResponseData::new);
+        transactionChange(
+                KafkaApi.END_TXN, EndTxnRequestData::transactionalId, EndTxnResponseData::new);
+    }
+
+    /// Relays a request at most once. The coordinator recognizes a delayed EndTxn by the fact that
+    /// nobody repeats it.
+    private <Q extends ApiMessage, R extends ApiMessage> void transactionChange(
+            KafkaApi api, Function<Q, String> transactionalId, Supplier<R> newResponse) {
+        split(
+                api,
+                Retry.IF_NOT_APPLIED,
+                newResponse,
+                Splitter.toTransactionCoordinator(transactionalId),
+                (_, parts) -> parts.getFirst());
     }
 
     private static ListGroupsResponseData mergeListings(

@@ -108,6 +108,17 @@ interface Splitter<Q extends ApiMessage> {
                 parts.at(parts.service.coordinator(group.apply(request)), () -> request);
     }
 
+    /// Returns the splitter for a request that names a transactional id. If that is `null`, the
+    /// request stays on this node.
+    static <Q extends ApiMessage> Splitter<Q> toTransactionCoordinator(
+            Function<Q, String> transactionalId) {
+        return (request, parts) ->
+                parts.at(
+                        Optional.ofNullable(transactionalId.apply(request))
+                                .flatMap(parts.service::transactionCoordinator),
+                        () -> request);
+    }
+
     /// Returns the splitter that gives the whole request to each node that coordinates groups.
     static <Q extends ApiMessage> Splitter<Q> toAllCoordinators() {
         return (request, parts) ->

@@ -5,6 +5,8 @@ import dev.weir.broker.group.GroupService;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
+import dev.weir.broker.kafka.transaction.TransactionErrorMapper;
+import dev.weir.broker.transaction.TransactionService;
 
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
@@ -14,8 +16,9 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Handles `FindCoordinator`: returns the broker that coordinates a group.
-record FindCoordinatorHandler(GroupService groups, KafkaClusterView node)
+/// Handles `FindCoordinator`: returns the broker that coordinates a group or a transactional id.
+record FindCoordinatorHandler(
+        GroupService groups, TransactionService transactions, KafkaClusterView node)
         implements KafkaApiHandler<FindCoordinatorRequestData> {
 
     private static final int FIRST_WITH_BATCHING = 4;
@@ -37,18 +40,22 @@ record FindCoordinatorHandler(GroupService groups, KafkaClusterView node)
     }
 
     private CompletableFuture<Coordinator> find(String key, byte type, KafkaCall call) {
-        if (type != GROUP) {
-            // Transactions are not supported yet. This error is fatal for a transactional producer,
-            // so it fails immediately.
-            return CompletableFuture.completedFuture(
-                    errorResult(
-                            key,
-                            type == TRANSACTION
-                                    ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-                                    : Errors.INVALID_REQUEST));
-        }
-        return groups.findCoordinator(key, call.caller())
-                .thenApply(nodeId -> coordinator(key, nodeId));
+        return switch (type) {
+            case GROUP ->
+                    groups.findCoordinator(key, call.caller())
+                            .thenApply(nodeId -> coordinator(key, nodeId));
+            case TRANSACTION ->
+                    transactions
+                            .findCoordinator(key, call.caller())
+                            .thenApply(nodeId -> coordinator(key, nodeId))
+                            .exceptionally(
+                                    failure ->
+                                            errorResult(
+                                                    key,
+                                                    TransactionErrorMapper.ofFindCoordinator(
+                                                            failure)));
+            default -> CompletableFuture.completedFuture(errorResult(key, Errors.INVALID_REQUEST));
+        };
     }
 
     private Coordinator coordinator(String key, int nodeId) {

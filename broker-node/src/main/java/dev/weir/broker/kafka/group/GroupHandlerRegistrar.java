@@ -4,6 +4,7 @@ package dev.weir.broker.kafka.group;
 import dev.weir.broker.group.GroupService;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
+import dev.weir.broker.transaction.TransactionService;
 import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
@@ -27,14 +28,19 @@ public final class GroupHandlerRegistrar {
     private GroupHandlerRegistrar() {}
 
     /// Adds the group handlers to `handlers`.
+    ///
+    /// @param transactions serves FindCoordinator for transactional ids
     public static void register(
-            KafkaHandlerRegistry handlers, GroupService groups, KafkaClusterView node) {
+            KafkaHandlerRegistry handlers,
+            GroupService groups,
+            TransactionService transactions,
+            KafkaClusterView node) {
         var classic = new ClassicMemberHandlers(groups);
         var admin = new GroupAdminHandlers(groups);
         handlers.register(
                         KafkaApi.FIND_COORDINATOR,
                         FindCoordinatorRequestData::new,
-                        new FindCoordinatorHandler(groups, node))
+                        new FindCoordinatorHandler(groups, transactions, node))
                 .register(
                         KafkaApi.JOIN_GROUP,
                         JoinGroupRequestData::new,

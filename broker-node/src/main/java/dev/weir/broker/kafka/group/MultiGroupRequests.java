@@ -7,9 +7,7 @@ import dev.weir.broker.kafka.KafkaCall;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -18,10 +16,6 @@ import java.util.function.Function;
 /// Helpers that run an asynchronous coordinator operation for each group in a request, with bounded
 /// concurrency, and collect the results. Stateless.
 final class MultiGroupRequests {
-
-    /// The maximum number of elements of one request that are in flight at the coordinator. It
-    /// bounds their memory use and keeps them from delaying other clients' heartbeats.
-    private static final int MAX_IN_FLIGHT = 256;
 
     private MultiGroupRequests() {}
 
@@ -43,23 +37,8 @@ final class MultiGroupRequests {
                                 .exceptionally(
                                         failure ->
                                                 onError.apply(each, GroupErrorMapper.of(failure)));
-        var elements = List.copyOf(requests);
-        var results = new ArrayList<A>();
-        var done = CompletableFuture.<Void>completedFuture(null);
-        for (int from = 0; from < elements.size(); from += MAX_IN_FLIGHT) {
-            var batch = elements.subList(from, Math.min(elements.size(), from + MAX_IN_FLIGHT));
-            done =
-                    done.thenCompose(_ -> executeBatch(call, batch, resultOf))
-                            .thenAccept(results::addAll);
-        }
-        var _ = done.thenRun(() -> call.respond(response.apply(results)));
-    }
-
-    private static <Q, A> CompletableFuture<List<A>> executeBatch(
-            KafkaCall call, List<Q> batch, Function<Q, CompletableFuture<A>> resultOf) {
-        // Duplicate elements share one result.
-        var results = new HashMap<Q, CompletableFuture<A>>();
-        return AsyncResultCollector.<Q, A>collect(
-                call, batch, each -> results.computeIfAbsent(each, resultOf));
+        var _ =
+                AsyncResultCollector.collectInBatches(call, requests, resultOf)
+                        .thenAccept(results -> call.respond(response.apply(results)));
     }
 }

@@ -96,6 +96,8 @@ record TxnOffsetCommitHandler(GroupService groups)
         }
         return switch (rejection.error().reason()) {
             case ACL_DENIED -> KafkaErrors.of(rejection.error());
+            // Clients report this code as fencing, after which applications create a new producer.
+            case UNKNOWN_TRANSACTIONAL_ID -> Errors.INVALID_PRODUCER_EPOCH;
             // The only code that all clients retry at the same coordinator.
             case CONCURRENT_TRANSACTIONS, UNSTABLE_OFFSET_COMMIT, NODE_OVERLOADED ->
                     Errors.COORDINATOR_LOAD_IN_PROGRESS;

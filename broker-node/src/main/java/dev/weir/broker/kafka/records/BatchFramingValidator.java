@@ -40,9 +40,7 @@ final class BatchFramingValidator {
             return Errors.INVALID_RECORD;
         }
         var batch = RecordBatch.peek(records, 0);
-        if (batch.isTransactional()) {
-            return Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-        }
+
         int codec = batch.attributes() & RecordBatchFormat.COMPRESSION_MASK;
         if (codec == Compression.ZSTD.id() && version < ZSTD_VERSION) {
             return Errors.UNSUPPORTED_COMPRESSION_TYPE;

@@ -21,8 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Handles `DescribeProducers` (KIP-664): returns the state of the active idempotent producers of
-/// partitions that this node leads.
+/// Handles `DescribeProducers` (KIP-664): returns the state of the active producers of partitions
+/// that this node leads, with the first offset of each open transaction.
 public final class DescribeProducersHandler
         implements KafkaApiHandler<DescribeProducersRequestData> {
 
@@ -100,6 +100,7 @@ public final class DescribeProducersHandler
                 .setCoordinatorEpoch(-1)
                 .setCurrentTxnStartOffset(producer.transactionFirstOffset())
                 .setLastSequence(producer.lastSequence())
-                .setLastTimestamp(producer.lastTimestampMs());
+                .setLastTimestamp(producer.lastTimestampMs())
+                .setCurrentTxnStartOffset(producer.transactionFirstOffset());
     }
 }

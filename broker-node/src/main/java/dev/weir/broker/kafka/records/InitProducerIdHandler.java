@@ -11,8 +11,8 @@ import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
-/// Handles `InitProducerId`: allocates a producer id for an idempotent producer. Transactional ids
-/// are rejected.
+/// Handles `InitProducerId` without a transactional id: allocates a producer id for an idempotent
+/// producer.
 public final class InitProducerIdHandler implements KafkaApiHandler<InitProducerIdRequestData> {
 
     private final ProducerIdService ids;
@@ -23,15 +23,8 @@ public final class InitProducerIdHandler implements KafkaApiHandler<InitProducer
 
     @Override
     public void handle(InitProducerIdRequestData request, KafkaCall call) {
-        if ("".equals(request.transactionalId())
-                || (request.producerId() == -1) != (request.producerEpoch() == -1)) {
+        if ((request.producerId() == -1) != (request.producerEpoch() == -1)) {
             call.respond(errorResponse(Errors.INVALID_REQUEST));
-            return;
-        }
-        if (request.transactionalId() != null) {
-            // This API has no error for unsupported transactions. This one is fatal, so the
-            // producer fails immediately.
-            call.respond(errorResponse(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
             return;
         }
         // As in Kafka, the id and epoch in the request only matter with a transactional id. Some

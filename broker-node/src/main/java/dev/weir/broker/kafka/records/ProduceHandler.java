@@ -18,6 +18,7 @@ import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.mailbox.StreamTimer;
+import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
@@ -68,7 +69,12 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
     @Override
     public void handle(ProduceRequestData request, KafkaCall call) {
         var batches = new ArrayList<PartitionBatch>();
-        var pending = new PendingResponse(call, request.acks() == 0);
+        var transactionErrors =
+                request.transactionalId() == null
+                        ? null
+                        : call.connectionAttribute(
+                                TransactionalBatchErrors.class, TransactionalBatchErrors::new);
+        var pending = new PendingResponse(call, request.acks() == 0, transactionErrors);
         boolean isHeavy = false;
         long sizeBytes = 0;
         for (var topic : request.topicData()) {
@@ -122,7 +128,11 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         long waitMs = Math.clamp(request.timeoutMs(), 1, ApiLimits.ACK_TIMEOUT_MS);
         var options =
                 new ProduceSession.Options(
-                        acks(request.acks()), OptionalInt.empty(), StreamTimer.nowMs() + waitMs);
+                        acks(request.acks()),
+                        OptionalInt.empty(),
+                        StreamTimer.nowMs() + waitMs,
+                        false,
+                        batch.isTransactional() ? request.transactionalId() : "");
         batch.append(topic, session, options);
     }
 
@@ -131,10 +141,15 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         if (request.acks() < -1 || request.acks() > 1) {
             return Errors.INVALID_REQUIRED_ACKS;
         }
-        if (request.transactionalId() != null) {
+        var error = BatchFramingValidator.check(batch.bytes, version);
+        if (error != Errors.NONE || !batch.isTransactional()) {
+            return error;
+        }
+        // As in Kafka, a missing id is one that the client is not authorized for.
+        if (request.transactionalId() == null || request.transactionalId().isEmpty()) {
             return Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
         }
-        return BatchFramingValidator.check(batch.bytes, version);
+        return request.acks() == -1 ? Errors.NONE : Errors.INVALID_REQUIRED_ACKS;
     }
 
     private static RequestedTopic key(TopicProduceData topic) {
@@ -156,6 +171,10 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
 
         private final KafkaCall call;
         private final boolean isAcksNone;
+
+        /// Null if the request has no transactional id.
+        private final @Nullable TransactionalBatchErrors transactionErrors;
+
         private final ProduceResponseData response = new ProduceResponseData();
 
         /// The number of batches without a result, plus one until all have been submitted.
@@ -168,7 +187,11 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
 
         private volatile boolean isRejected;
 
-        PendingResponse(KafkaCall call, boolean isAcksNone) {
+        PendingResponse(
+                KafkaCall call,
+                boolean isAcksNone,
+                @Nullable TransactionalBatchErrors transactionErrors) {
+            this.transactionErrors = transactionErrors;
             this.call = call;
             this.isAcksNone = isAcksNone;
         }
@@ -216,6 +239,11 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
 
         private @Nullable ResolvedTopic topic;
 
+        /// Set when a transactional batch is submitted.
+        private TransactionalBatchErrors.@Nullable Writer writer;
+
+        private int baseSequence;
+
         PartitionBatch(
                 RequestedTopic key,
                 PartitionProduceData data,
@@ -234,6 +262,11 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
             return bytes.remaining() >= RecordBatchFormat.HEADER_BYTES && compression() != 0;
         }
 
+        /// Requires a batch that has passed [BatchFramingValidator#check].
+        boolean isTransactional() {
+            return RecordBatch.peek(bytes, 0).isTransactional();
+        }
+
         int compression() {
             return bytes.get(RecordBatchFormat.ATTRIBUTES_POSITION + 1)
                     & RecordBatchFormat.COMPRESSION_MASK;
@@ -245,6 +278,16 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
             if (!BatchFramingValidator.startsAtZero(bytes)) {
                 reject(Errors.INVALID_RECORD);
                 return;
+            }
+            if (!options.transactionalId().isEmpty()) {
+                var header = RecordBatch.peek(bytes, 0);
+                baseSequence = header.baseSequence();
+                writer =
+                        new TransactionalBatchErrors.Writer(
+                                topicImage.topicId(),
+                                result.index(),
+                                header.producerId(),
+                                header.producerEpoch());
             }
             session.append(topicImage, result.index(), bytes, options, this);
         }
@@ -261,6 +304,9 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         public void onStored(ProduceReceipt receipt) {
             result.setBaseOffset(receipt.baseOffset())
                     .setLogAppendTimeMs(receipt.logAppendTimeMs());
+            if (writer != null && pending.transactionErrors != null) {
+                pending.transactionErrors.onStored(writer, baseSequence);
+            }
             complete(Errors.NONE);
         }
 
@@ -290,7 +336,14 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
             // Counted here also behind a gateway, which sees only the less precise Kafka code.
             meters.rejected("produce", error.reason().name());
             result.setErrorMessage(error.message());
-            complete(isChecksumError(error) ? Errors.CORRUPT_MESSAGE : KafkaErrors.ofLookup(error));
+            var code =
+                    isChecksumError(error) ? Errors.CORRUPT_MESSAGE : KafkaErrors.ofLookup(error);
+            if (writer != null && pending.transactionErrors != null) {
+                code =
+                        pending.transactionErrors.onRejected(
+                                writer, baseSequence, code, pending.call.version());
+            }
+            complete(code);
         }
 
         /// Returns whether the CRC check failed. Such a batch may have been corrupted in transit,

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.transaction;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.KafkaErrors;
+import dev.weir.broker.security.RequestedPartition;
+import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.transaction.LocalTransactionService;
+import dev.weir.replica.core.ProducerIdentity;
+
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnPartitionResult;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnTopicResult;
+import org.apache.kafka.common.protocol.Errors;
+
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.function.Function;
+
+/// Handles `AddPartitionsToTxn` and `AddOffsetsToTxn`, with which a client of the legacy protocol
+/// opens a transaction and names its participants.
+record AddParticipantsHandlers(LocalTransactionService transactions) {
+
+    void addPartitions(AddPartitionsToTxnRequestData request, KafkaCall call) {
+        var partitions = new ArrayList<RequestedPartition>();
+        for (var topic : request.v3AndBelowTopics()) {
+            var name = new RequestedTopic.ByName(topic.name());
+            topic.partitions()
+                    .forEach(number -> partitions.add(new RequestedPartition(name, number)));
+        }
+        var identity =
+                new ProducerIdentity(
+                        request.v3AndBelowProducerId(), request.v3AndBelowProducerEpoch());
+        var _ =
+                transactions
+                        .addPartitions(
+                                request.v3AndBelowTransactionalId(),
+                                identity,
+                                ConnectionNumber.of(call),
+                                partitions,
+                                call.caller())
+                        .thenApply(
+                                errors -> response(request, partition -> code(errors, partition)))
+                        .exceptionally(
+                                failure -> {
+                                    var code =
+                                            TransactionErrorMapper.ofAddPartitions(
+                                                    failure, call.version());
+                                    return response(request, _ -> code);
+                                })
+                        .thenAccept(call::respond);
+    }
+
+    private static Errors code(
+            Map<RequestedPartition, ApiError> errors, RequestedPartition partition) {
+        if (errors.isEmpty()) {
+            return Errors.NONE;
+        }
+        var error = errors.get(partition);
+        return error == null ? Errors.OPERATION_NOT_ATTEMPTED : KafkaErrors.ofLookup(error);
+    }
+
+    private static AddPartitionsToTxnResponseData response(
+            AddPartitionsToTxnRequestData request, Function<RequestedPartition, Errors> code) {
+        var response = new AddPartitionsToTxnResponseData();
+        for (var topic : request.v3AndBelowTopics()) {
+            var name = new RequestedTopic.ByName(topic.name());
+            var result = new AddPartitionsToTxnTopicResult().setName(topic.name());
+            // Equal keys would make adding to the hashed collection quadratic.
+            for (int number : new LinkedHashSet<>(topic.partitions())) {
+                result.resultsByPartition()
+                        .add(
+                                new AddPartitionsToTxnPartitionResult()
+                                        .setPartitionIndex(number)
+                                        .setPartitionErrorCode(
+                                                code.apply(new RequestedPartition(name, number))
+                                                        .code()));
+            }
+            response.resultsByTopicV3AndBelow().add(result);
+        }
+        return response;
+    }
+
+    void addOffsets(AddOffsetsToTxnRequestData request, KafkaCall call) {
+        var identity = new ProducerIdentity(request.producerId(), request.producerEpoch());
+        var _ =
+                transactions
+                        .addGroup(
+                                request.transactionalId(),
+                                identity,
+                                ConnectionNumber.of(call),
+                                request.groupId(),
+                                call.caller())
+                        .thenApply(_ -> Errors.NONE)
+                        .exceptionally(
+                                failure ->
+                                        TransactionErrorMapper.ofAddOffsets(
+                                                failure, call.version()))
+                        .thenAccept(
+                                code ->
+                                        call.respond(
+                                                new AddOffsetsToTxnResponseData()
+                                                        .setErrorCode(code.code())));
+    }
+}

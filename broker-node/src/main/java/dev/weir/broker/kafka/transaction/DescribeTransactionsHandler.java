@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka.transaction;
+
+import dev.weir.broker.kafka.AsyncResultCollector;
+import dev.weir.broker.kafka.KafkaApiHandler;
+import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.transaction.TransactionDetails;
+import dev.weir.broker.transaction.TransactionService;
+
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TopicData;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
+
+import java.util.concurrent.CompletableFuture;
+
+/// Handles `DescribeTransactions` (KIP-664) on any node, by asking the coordinator of each id.
+record DescribeTransactionsHandler(TransactionService transactions)
+        implements KafkaApiHandler<DescribeTransactionsRequestData> {
+
+    @Override
+    public void handle(DescribeTransactionsRequestData request, KafkaCall call) {
+        var _ =
+                AsyncResultCollector.<String, TransactionState>collectInBatches(
+                                call, request.transactionalIds(), id -> describe(id, call))
+                        .thenApply(new DescribeTransactionsResponseData()::setTransactionStates)
+                        .thenAccept(call::respond);
+    }
+
+    private CompletableFuture<TransactionState> describe(String id, KafkaCall call) {
+        return transactions
+                .describe(id, call.caller())
+                .thenApply(DescribeTransactionsHandler::state)
+                .exceptionally(
+                        failure ->
+                                new TransactionState()
+                                        .setTransactionalId(id)
+                                        .setErrorCode(
+                                                TransactionErrorMapper.ofAdmin(failure).code()));
+    }
+
+    private static TransactionState state(TransactionDetails details) {
+        var openForMs = details.openForMs();
+        var state =
+                new TransactionState()
+                        .setTransactionalId(details.transactionalId())
+                        .setTransactionState(KafkaTransactionStates.nameOf(details.state()))
+                        .setTransactionTimeoutMs(details.timeoutMs())
+                        .setTransactionStartTimeMs(
+                                openForMs.isPresent()
+                                        ? System.currentTimeMillis() - openForMs.getAsLong()
+                                        : -1)
+                        .setProducerId(details.identity().producerId())
+                        .setProducerEpoch(details.identity().epoch());
+        for (var participant : details.participants()) {
+            if (openForMs.isEmpty() && !participant.isUnacknowledged()) {
+                continue;
+            }
+            var topic = state.topics().find(participant.topic());
+            if (topic == null) {
+                topic = new TopicData().setTopic(participant.topic());
+                state.topics().add(topic);
+            }
+            topic.partitions().add(participant.partition());
+        }
+        return state;
+    }
+}
