@@ -70,8 +70,9 @@ public final class Transactions implements AutoCloseable {
     /// that may have committed is never repeated: if the response to a commit is lost, the client
     /// reconnects and asks for the outcome.
     ///
-    /// After every exception except `OutcomeUnknown`, the transaction has not committed. This
-    /// object stays usable unless it is fenced or closed.
+    /// After an exception, the transaction has not committed, except after `OutcomeUnknown`, and
+    /// `PRODUCER_FENCED` if the other instance started while the commit was under way. That
+    /// instance sees the outcome. This object stays usable unless it is fenced or closed.
     ///
     /// @throws E if the body throws it
     /// @throws ClientException.OutcomeUnknown if the transaction may have committed, because no
@@ -166,7 +167,7 @@ public final class Transactions implements AutoCloseable {
             throw e;
         }
         transaction.end();
-        if (!producer.flush(config.timeout())) {
+        if (!producer.flush(config.timeout()) || Thread.currentThread().isInterrupted()) {
             transaction.fail(unacknowledged());
         }
         var failure = transaction.failure();
@@ -187,7 +188,7 @@ public final class Transactions implements AutoCloseable {
         abortedCount.increment();
         // No buffered record may remain for the next transaction. They all fail without I/O.
         boolean isInterrupted = false;
-        while (!producer.flush(config.timeout())) {
+        while (!producer.flush(Duration.ofMinutes(1))) {
             isInterrupted |= Thread.interrupted();
         }
         if (isInterrupted) {
@@ -200,7 +201,7 @@ public final class Transactions implements AutoCloseable {
         var last = producer.lastFailure().orElse(null);
         return new ClientException.DeliveryTimeout(
                 Thread.currentThread().isInterrupted()
-                        ? "interrupted while waiting for acknowledgements"
+                        ? "interrupted before the commit"
                         : "its records were not acknowledged within the transaction timeout of "
                                 + config.timeout().toMillis()
                                 + " ms"

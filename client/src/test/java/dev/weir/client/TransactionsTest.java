@@ -230,6 +230,22 @@ class TransactionsTest {
     }
 
     @Test
+    void interruptBeforeTheCommitAborts() {
+        assertRejected(
+                () ->
+                        transactions.run(
+                                tx -> {
+                                    sendAttempt(tx);
+                                    Thread.currentThread().interrupt();
+                                }),
+                "TRANSACTION_ABORTED");
+
+        assertThat(Thread.interrupted()).isTrue();
+        transactions.run(this::sendAttempt);
+        assertThat(committed()).containsExactly("2");
+    }
+
+    @Test
     void closedTransactionsFail() {
         transactions.close();
 
