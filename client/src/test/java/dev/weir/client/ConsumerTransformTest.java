@@ -23,6 +23,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /// Tests [Consumer#transform] against a [FakeNode] that fails at chosen moments. The transformer
@@ -106,6 +107,34 @@ class ConsumerTransformTest {
                 ProducerConfig.DEFAULT);
 
         assertThat(calls).hasValueGreaterThan(PARTITIONS * RECORDS / PER_BATCH);
+    }
+
+    @Test
+    void revokedPartitionDropsItsQueuedBatchesAndResumesWhenItReturns() {
+        var isRevoked = new AtomicBoolean();
+        var coordinator =
+                Thread.ofVirtual()
+                        .unstarted(
+                                () -> {
+                                    var epoch = String.valueOf(group.assign());
+                                    while (!group.received.contains(epoch)) {
+                                        LockSupport.parkNanos(1_000_000);
+                                    }
+                                    group.assign(0, 1, 2);
+                                });
+
+        transformAll(
+                records -> {
+                    if (records.getFirst().offset() == PER_BATCH && !isRevoked.getAndSet(true)) {
+                        coordinator.start();
+                        // Outlasts the round, so that batches stay queued.
+                        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(150));
+                    }
+                    return copy(records);
+                },
+                ProducerConfig.DEFAULT);
+
+        assertThat(calls).hasValue(PARTITIONS * RECORDS / PER_BATCH);
     }
 
     @Test

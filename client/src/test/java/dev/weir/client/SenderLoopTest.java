@@ -79,6 +79,26 @@ class SenderLoopTest {
         assertThat(drained).isNotDone();
     }
 
+    @Test
+    void eventPostedDuringAnIterationIsAppliedBeforeItsNextBatch() {
+        // Given an expired batch whose callback posts an event, as the start of a transaction does
+        var wasDrainedFirst = new CompletableFuture<Boolean>();
+        SenderLoop.Event event =
+                (_, _) -> {
+                    wasDrainedFirst.complete(drained.isDone());
+                    return List.of();
+                };
+        long longAgoNs = System.nanoTime() - 2 * LONG.toNanos();
+        partition.accumulator.offerBuffer(new byte[BATCH_BYTES], BATCH_BYTES, longAgoNs, 0);
+        partition.accumulator.tryAppend(0, null, null, List.of(), (_, _) -> loop.post(event));
+        beginBatch();
+        beginBatch();
+
+        loop.activate(partition);
+
+        assertThat(wasDrainedFirst).succeedsWithin(LONG).isEqualTo(false);
+    }
+
     /// Starts a new batch, which makes the previous batch count as full.
     private void beginBatch() {
         partition.accumulator.offerBuffer(new byte[BATCH_BYTES], BATCH_BYTES, System.nanoTime(), 0);

@@ -50,6 +50,35 @@ class GroupMemberCoreTest {
     }
 
     @Test
+    void newMembershipCommitsNoTransactionBeforeTheConsumerLearnsOfItsLoss() {
+        joined(A);
+        assertThat(member.prepareTransactionalCommit(Set.of(A))).isNotNull();
+
+        collect(member.rejoin(CAUSE, nowNs));
+        advanceMs(30);
+        assertThat(opened()).endsWith(new OpenStream<>(2, ""));
+        collect(member.onAssignment(streamId, assignment(2, Map.of(A, 7L)), nowNs));
+
+        assertThat(member.prepareTransactionalCommit(Set.of(A))).isNull();
+        var change = member.pollChange();
+        assertThat(change.lost()).containsExactly(A);
+        assertThat(change.added()).containsEntry(A, OptionalLong.of(7));
+        assertThat(member.prepareTransactionalCommit(Set.of(A))).isNotNull();
+    }
+
+    @Test
+    void commitOfEarlierOffsetIsSentAfterATransactionalCommit() {
+        joined(A);
+        commit(5, "before");
+        respond(new CommitOutcome.Stored());
+
+        assertThat(member.prepareTransactionalCommit(Set.of(A))).isNotNull();
+        commit(5, "after");
+
+        assertThat(commits()).containsExactly(Map.of(A, 5L), Map.of(A, 5L));
+    }
+
+    @Test
     void disconnectKeepsAssignment() {
         joined(A);
         breakStream();
