@@ -90,7 +90,10 @@ class ConsumerTransformTest {
                 },
                 ProducerConfig.DEFAULT.withDeliveryTimeout(Duration.ofMillis(400)));
 
-        assertThat(group.memberId()).isNotEqualTo("member-1");
+        while (group.memberId().equals("member-1")) {
+            assertThat(consumer.poll(Duration.ofMillis(10))).isEmpty();
+        }
+        assertThat(consumer.poll(Duration.ofMillis(50))).isEmpty();
     }
 
     @Test
@@ -117,7 +120,8 @@ class ConsumerTransformTest {
                         .unstarted(
                                 () -> {
                                     var epoch = String.valueOf(group.assign());
-                                    while (!group.received.contains(epoch)) {
+                                    while (!group.received.contains(epoch)
+                                            && !Thread.interrupted()) {
                                         LockSupport.parkNanos(1_000_000);
                                     }
                                     group.assign(0, 1, 2);
@@ -134,6 +138,7 @@ class ConsumerTransformTest {
                 },
                 ProducerConfig.DEFAULT);
 
+        coordinator.interrupt();
         assertThat(calls).hasValue(PARTITIONS * RECORDS / PER_BATCH);
     }
 
