@@ -190,6 +190,20 @@ class TransactionsTest {
     }
 
     @Test
+    void recordThatTimedOutPreventsTheCommit() {
+        node.reaction = _ -> FakeNode.Reaction.IGNORE;
+        var producer = CONFIG.producer().withDeliveryTimeout(Duration.ofMillis(50));
+        var config = CONFIG.withProducer(producer).withRetryTimeout(Duration.ZERO);
+
+        try (var once = client.transactions(config)) {
+            assertThatThrownBy(() -> once.run(this::sendAttempt))
+                    .hasMessageContaining("was aborted")
+                    .hasCauseInstanceOf(ClientException.DeliveryTimeout.class);
+            assertThat(once.committedCount()).isZero();
+        }
+    }
+
+    @Test
     void lostProducerStateRepeatsTheTransactionInsteadOfChangingItsIdentity() throws Exception {
         transactions.run(
                 tx -> {
