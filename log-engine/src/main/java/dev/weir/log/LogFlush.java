@@ -112,6 +112,7 @@ final class LogFlush implements FlushTicket {
                 files.syncEntries(scope.directoryNew());
             }
             stateFiles.write(scope.generation(), scope.epochs(), scope.snapshots());
+            stateFiles.storeAbortedChunks(scope.generation());
             outcome = null;
         } catch (LogException e) {
             outcome = e;

@@ -272,7 +272,7 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /// Returns the aborted transactions that overlap a range of offsets, ordered by marker offset.
-    /// Thread-safe; performs no I/O.
+    /// Thread-safe; blocks on disk I/O only if [AbortedIndex#mayBlock].
     ///
     /// @param fromOffset the start of the range, inclusive
     /// @param toOffset the end of the range, exclusive; the result is final if this is at most a

@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import dev.weir.log.producer.ProducerBatchMetadata;
 import dev.weir.log.producer.ProducerStates;
+import dev.weir.log.recovery.AbortedChunkFiles;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentReader;
@@ -71,7 +72,9 @@ final class ProducerStateReplay {
             var snapshot = files.readProducerSnapshot(offset, ProducerStates.DEFAULT_MAX_PRODUCERS);
             // A crash can undo an advance of the log start that the snapshot already reflects.
             if (snapshot.isPresent()
-                    && snapshot.get().abortedStartOffset() <= atStart.mapEndOffset()) {
+                    && snapshot.get().abortedStartOffset() <= atStart.mapEndOffset()
+                    && (!snapshot.get().hasTransactions()
+                            || new AbortedChunkFiles(files).attach(snapshot.get().aborted()))) {
                 return snapshot.get();
             }
         }
@@ -104,6 +107,7 @@ final class ProducerStateReplay {
             if (segment.endOffset() > from) {
                 VerifiedBatchScan.forEach(
                         segment, from, endOffset, batch -> apply(states, batch, nowMs));
+                new AbortedChunkFiles(files).storeIfPossible(states.aborted());
             }
         }
     }

@@ -79,6 +79,8 @@ record RecoveredLog(
                 logStartOffset > 0 && files.exists()
                         ? files.readProducerSnapshot(logStartOffset, maxProducers)
                         : Optional.<ProducerStates>empty();
-        return stored.orElseGet(() -> new ProducerStates(maxProducers, logStartOffset));
+        // It may be the snapshot of a roll, whose aborted transactions all end below the log start.
+        return stored.map(states -> states.snapshotAt(logStartOffset))
+                .orElseGet(() -> new ProducerStates(maxProducers, logStartOffset));
     }
 }

@@ -112,7 +112,7 @@ final class SegmentedLog {
         this.producers = opening.producers();
         this.aborted = producers.aborted();
         this.lastAppendMs = opening.nowMs();
-        this.stateFiles = new LogMetadataFileWriter(files, epochs, start::offset);
+        this.stateFiles = new LogMetadataFileWriter(files, epochs, start::offset, this::aborted);
         this.segmentFactory = new ActiveSegmentFactory(files, directory.config());
         this.compactionFile = new CompactionCheckpoint(files, endOffset);
     }
@@ -300,8 +300,7 @@ final class SegmentedLog {
     private void addPendingSnapshot() {
         var updated = new ArrayList<>(pendingSnapshots);
         updated.removeIf(snapshot -> snapshot.offset() == endOffset);
-        updated.add(
-                new LogMetadataFileWriter.ProducerSnapshot(endOffset, producers.encodeSnapshot()));
+        updated.add(new LogMetadataFileWriter.ProducerSnapshot(endOffset, producers));
         pendingSnapshots = List.copyOf(updated);
     }
 
@@ -583,12 +582,20 @@ final class SegmentedLog {
     /// Forgets the aborted transactions that end below the durable log start offset.
     void onLogStartCheckpointed(long startOffset) {
         producers.onLogStartAdvanced(startOffset);
-        aborted = producers.aborted();
+        publishTrimmedIndex();
     }
 
     /// Forgets the aborted transactions that end below the end of a completed compaction pass.
     void onCompacted(long cleanedEndOffset) {
         producers.onCompacted(cleanedEndOffset);
+        publishTrimmedIndex();
+    }
+
+    private void publishTrimmedIndex() {
+        if (producers.aborted().chunks().size() < aborted.chunks().size()) {
+            // The copies refer to chunks whose files will be deleted.
+            recentProducers.truncateTo(0);
+        }
         aborted = producers.aborted();
     }
 

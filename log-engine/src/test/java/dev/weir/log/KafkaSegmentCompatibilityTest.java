@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.disk.RealDisk;
 import dev.weir.record.Compression;
+import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatchBuilder;
 
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -89,6 +90,27 @@ class KafkaSegmentCompatibilityTest {
         assertThat(offsets).hasSize(values.size()).isSorted().doesNotHaveDuplicates();
         log.close();
         directory.close();
+    }
+
+    @Test
+    void kafkaDumpLogReadsTransactionMarkers() throws IOException {
+        try (var directory = openDirectory();
+                var log = LogFixture.log(directory)) {
+            log.append(TransactionalReplica.batch(77, 0, 0, "key", new byte[1]), 0, 0);
+            log.append(EndMarker.encode(77, (short) 1, true, 1_000), 0, 0);
+            log.append(EndMarker.encode(77, (short) 2, false, 1_000), 0, 0);
+            while (log.segments().size() < 2) {
+                log.append(LogFixture.batch("filler", 10), 0, 0);
+            }
+            LogFixture.flush(log);
+
+            assertThat(dump(log.segments().getFirst().file()))
+                    .containsSubsequence(
+                            "isTransactional: true isControl: false",
+                            "endTxnMarker: COMMIT",
+                            "endTxnMarker: ABORT")
+                    .doesNotContain("isvalid: false");
+        }
     }
 
     private LogDirectory openDirectory() {

@@ -5,64 +5,59 @@ import dev.weir.record.RecordBatch;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /// The aborted transactions of a partition's log, ordered by marker offset. It corresponds to
-/// Kafka's `.txnindex` files, and takes 32 bytes per transaction.
+/// Kafka's `.txnindex` files.
+///
+/// The newest entries are on the heap and in the producer snapshot. Older ones are in
+/// [AbortedChunk]s, which the log keeps in files, so that the heap and the snapshots stay small
+/// however many transactions abort.
 ///
 /// Immutable, so readers on any thread can use the instance that the log's writer has published.
 public final class AbortedIndex {
 
     /// The index of a log without aborted transactions.
-    public static final AbortedIndex EMPTY = new AbortedIndex(new long[0], 0, false);
+    public static final AbortedIndex EMPTY = new AbortedIndex(List.of(), AbortedEntries.EMPTY);
 
-    private static final int PRODUCER_ID = 0;
-    private static final int FIRST_OFFSET = 1;
-    private static final int MARKER_OFFSET = 2;
+    private final List<AbortedChunk> chunks;
+    private final AbortedEntries newest;
 
-    /// A lower bound for the first offsets of all later entries, which ends a search early.
-    private static final int LATER_FIRST_OFFSET = 3;
-
-    private static final int FIELDS = 4;
-
-    /// The entries. Successive instances share the array, and each reads only its own `count`.
-    private final long[] fields;
-
-    private final int count;
-
-    /// Whether [#with] may write to the unused part of the array.
-    private final boolean ownsArray;
-
-    private AbortedIndex(long[] fields, int count, boolean ownsArray) {
-        this.ownsArray = ownsArray;
-        this.fields = fields;
-        this.count = count;
+    private AbortedIndex(List<AbortedChunk> chunks, AbortedEntries newest) {
+        this.chunks = chunks;
+        this.newest = newest;
     }
 
-    /// Returns the transactions that overlap a range of offsets, ordered by marker offset.
+    /// Returns the transactions that overlap a range of offsets, ordered by marker offset. If
+    /// [#mayBlock], this may read from the disk, and throws `CorruptLogException` if that fails.
     ///
     /// @param fromOffset the start of the range, inclusive
     /// @param toOffset the end of the range, exclusive
     public List<AbortedTransaction> overlapping(long fromOffset, long toOffset) {
-        if (count == 0 || fromOffset >= toOffset) {
+        if ((newest.count() == 0 && chunks.isEmpty()) || fromOffset >= toOffset) {
             return List.of();
         }
         var found = new ArrayList<AbortedTransaction>();
-        for (int i = countBelow(fromOffset); i < count; i++) {
-            if (get(i, FIRST_OFFSET) < toOffset) {
-                found.add(
-                        new AbortedTransaction(
-                                get(i, PRODUCER_ID), get(i, FIRST_OFFSET), get(i, MARKER_OFFSET)));
+        for (int i = chunksBelow(fromOffset); i < chunks.size(); i++) {
+            var chunk = chunks.get(i);
+            if (chunk.bounds().minFirstOffset() < toOffset) {
+                chunk.entries().findOverlapping(fromOffset, toOffset, found);
             }
-            if (get(i, LATER_FIRST_OFFSET) >= toOffset) {
-                break;
+            if (chunk.bounds().laterFirstOffset() >= toOffset) {
+                return found;
             }
         }
+        newest.findOverlapping(fromOffset, toOffset, found);
         return found;
     }
 
-    /// Returns whether a batch holds aborted records. Reads only the batch's header.
+    /// Returns whether a search that starts at this offset may read from the disk.
+    public boolean mayBlock(long fromOffset) {
+        return !chunks.isEmpty() && fromOffset <= chunks.getLast().lastMarkerOffset();
+    }
+
+    /// Returns whether a batch holds aborted records. Reads only the batch's header, and may block
+    /// like [#overlapping].
     public boolean contains(RecordBatch batch) {
         for (var aborted : overlapping(batch.baseOffset(), batch.nextOffset())) {
             if (aborted.contains(batch)) {
@@ -72,49 +67,45 @@ public final class AbortedIndex {
         return false;
     }
 
-    /// Returns the number of transactions.
-    public int size() {
-        return count;
+    /// Returns the chunks, oldest first.
+    public List<AbortedChunk> chunks() {
+        return chunks;
     }
 
     /// Returns an equal index that can be extended independently of this one.
     AbortedIndex fork() {
-        return new AbortedIndex(fields, count, false);
+        return new AbortedIndex(chunks, newest.fork());
     }
 
     /// Returns an index with one more entry. May be called only once, unless this is a [#fork].
     ///
     /// @param laterFirstOffset the lowest offset at which a transaction that ends later can begin
     AbortedIndex with(AbortedTransaction aborted, long laterFirstOffset) {
-        int at = count * FIELDS;
-        var target =
-                ownsArray && at < fields.length
-                        ? fields
-                        : Arrays.copyOf(fields, (count + count / 2 + 1) * FIELDS);
-        target[at + PRODUCER_ID] = aborted.producerId();
-        target[at + FIRST_OFFSET] = aborted.firstOffset();
-        target[at + MARKER_OFFSET] = aborted.markerOffset();
-        target[at + LATER_FIRST_OFFSET] = laterFirstOffset;
-        return new AbortedIndex(target, count + 1, true);
+        var extended = newest.with(aborted, laterFirstOffset);
+        if (extended.count() < AbortedChunk.TRANSACTIONS) {
+            return new AbortedIndex(chunks, extended);
+        }
+        var all = new ArrayList<>(chunks);
+        all.add(new AbortedChunk(extended));
+        return new AbortedIndex(List.copyOf(all), AbortedEntries.EMPTY);
     }
 
-    /// Returns an index without the transactions whose markers are below `offset`.
+    /// Drops the transactions whose markers are below `offset`, except those that share a chunk
+    /// with a later one. Returns this instance if that changes nothing.
     AbortedIndex from(long offset) {
-        int removed = countBelow(offset);
-        return removed == 0
+        int removed = chunksBelow(offset);
+        var remaining = newest.from(offset);
+        return removed == 0 && remaining.count() == newest.count()
                 ? this
-                : new AbortedIndex(
-                        Arrays.copyOfRange(fields, removed * FIELDS, count * FIELDS),
-                        count - removed,
-                        true);
+                : new AbortedIndex(List.copyOf(chunks.subList(removed, chunks.size())), remaining);
     }
 
-    private int countBelow(long markerOffset) {
+    private int chunksBelow(long markerOffset) {
         int low = 0;
-        int high = count;
+        int high = chunks.size();
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (get(middle, MARKER_OFFSET) < markerOffset) {
+            if (chunks.get(middle).lastMarkerOffset() < markerOffset) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -123,28 +114,21 @@ public final class AbortedIndex {
         return low;
     }
 
-    private long get(int entry, int field) {
-        return fields[entry * FIELDS + field];
-    }
-
     int encodedBytes() {
-        return Integer.BYTES + count * FIELDS * Long.BYTES;
+        return Integer.BYTES + chunks.size() * AbortedChunk.REFERENCE_BYTES + newest.encodedBytes();
     }
 
     void encode(ByteBuffer buffer) {
-        buffer.putInt(count);
-        for (int i = 0; i < count * FIELDS; i++) {
-            buffer.putLong(fields[i]);
-        }
+        buffer.putInt(chunks.size());
+        chunks.forEach(chunk -> chunk.encodeReference(buffer));
+        newest.encode(buffer);
     }
 
     static AbortedIndex decode(ByteBuffer buffer) {
-        var index = EMPTY;
+        var chunks = new ArrayList<AbortedChunk>();
         for (int remaining = buffer.getInt(); remaining > 0; remaining--) {
-            var aborted =
-                    new AbortedTransaction(buffer.getLong(), buffer.getLong(), buffer.getLong());
-            index = index.with(aborted, buffer.getLong());
+            chunks.add(AbortedChunk.decodeReference(buffer));
         }
-        return index;
+        return new AbortedIndex(List.copyOf(chunks), AbortedEntries.decode(buffer));
     }
 }

@@ -400,7 +400,10 @@ public final class ProducerStates {
     /// | 8, 2, 8 | producer ID, epoch, first offset |
     /// | 4 | number of ended transactions that may not be replicated; for each: |
     /// | 8, 8 | first offset, marker offset |
-    /// | … | the [AbortedIndex] |
+    /// | 4 | number of [AbortedChunk]s; for each, oldest first: |
+    /// | 8, 8, 8, 4 | lowest first offset, last marker offset, lower bound for later first offsets, checksum |
+    /// | 4 | number of aborted transactions after the chunks; for each: |
+    /// | 8, 8, 8, 8 | producer ID, first offset, marker offset, lower bound for later first offsets |
     public byte[] encodeSnapshot() {
         var bytes = HEADER_BYTES;
         for (var state : states.values()) {

@@ -20,10 +20,6 @@ final class TransactionStates {
     /// lower the last stable offset, and only until the high watermark has passed both.
     static final int MAX_UNREPLICATED = 4_096;
 
-    /// The largest index that a snapshot stores (32 MiB). Recovery rebuilds a larger one from the
-    /// batches.
-    static final int MAX_STORED_ABORTED = 1 << 20;
-
     /// A transaction that has ended, but whose marker is not known to be below the high watermark.
     private record Unreplicated(long firstOffset, long markerOffset) {}
 
@@ -164,32 +160,24 @@ final class TransactionStates {
         return copy;
     }
 
-    /// Returns the part of the index that a snapshot stores: all of it, or nothing if it is too
-    /// large.
-    private AbortedIndex storedIndex() {
-        return aborted.size() > MAX_STORED_ABORTED ? AbortedIndex.EMPTY : aborted;
-    }
-
     int encodedBytes() {
         return 2 * Long.BYTES
                 + 2 * Integer.BYTES
                 + open.size() * (2 * Long.BYTES + Short.BYTES)
                 + unreplicated.size() * 2 * Long.BYTES
-                + storedIndex().encodedBytes();
+                + aborted.encodedBytes();
     }
 
     /// Writes the part of a snapshot that [ProducerStates#encodeSnapshot] describes as version 2.
     void encode(ByteBuffer buffer) {
-        boolean isComplete = storedIndex().size() == aborted.size();
-        buffer.putLong(isComplete ? indexStartOffset : lastChangeOffset + 1)
-                .putLong(lastChangeOffset)
-                .putInt(open.size());
+
+        buffer.putLong(indexStartOffset).putLong(lastChangeOffset).putInt(open.size());
         for (var it : open.values()) {
             buffer.putLong(it.producerId()).putShort(it.epoch()).putLong(it.firstOffset());
         }
         buffer.putInt(unreplicated.size());
         unreplicated.forEach(it -> buffer.putLong(it.firstOffset()).putLong(it.markerOffset()));
-        storedIndex().encode(buffer);
+        aborted.encode(buffer);
     }
 
     static TransactionStates decode(ByteBuffer buffer) {

@@ -2,11 +2,16 @@
 package dev.weir.log.recovery;
 
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.AbortedIndex;
+import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.segment.PartitionFiles;
+
+import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /// Writes the metadata files of a partition's log: the leader epoch history, producer snapshots and
 /// the log start offset.
@@ -23,14 +28,20 @@ public final class LogMetadataFileWriter {
 
     private final PartitionFiles files;
     private final LongSupplier logStartOffset;
+    private final Supplier<AbortedIndex> aborted;
     private final ReentrantLock lock = new ReentrantLock();
     private long generation;
     private LeaderEpochHistory writtenEpochs;
 
     /// @param writtenEpochs the history that is currently on disk
     /// @param logStartOffset supplies the current log start offset
+    /// @param aborted supplies the current aborted index
     public LogMetadataFileWriter(
-            PartitionFiles files, LeaderEpochHistory writtenEpochs, LongSupplier logStartOffset) {
+            PartitionFiles files,
+            LeaderEpochHistory writtenEpochs,
+            LongSupplier logStartOffset,
+            Supplier<AbortedIndex> aborted) {
+        this.aborted = aborted;
         this.files = files;
         this.writtenEpochs = writtenEpochs;
         this.logStartOffset = logStartOffset;
@@ -42,7 +53,24 @@ public final class LogMetadataFileWriter {
         private final long offset;
         private final byte[] bytes;
 
+        /// The index whose chunks the bytes refer to; absent if the log has no transactions.
+        private final @Nullable AbortedIndex aborted;
+
+        /// Creates the snapshot for a log start offset, which has no aborted transactions.
         public ProducerSnapshot(long offset, byte[] bytes) {
+            this(offset, bytes, null);
+        }
+
+        /// Captures a state at the log end offset.
+        public ProducerSnapshot(long offset, ProducerStates states) {
+            this(
+                    offset,
+                    states.encodeSnapshot(),
+                    states.hasTransactions() ? states.aborted() : null);
+        }
+
+        private ProducerSnapshot(long offset, byte[] bytes, @Nullable AbortedIndex aborted) {
+            this.aborted = aborted;
             this.offset = offset;
             this.bytes = bytes;
         }
@@ -107,6 +135,22 @@ public final class LogMetadataFileWriter {
         }
     }
 
+    /// Moves the full chunks of the aborted index from the heap to files, if there are any.
+    public void storeAbortedChunks(long expectedGeneration) {
+        var chunks = aborted.get().chunks();
+        if (chunks.isEmpty() || chunks.getLast().isStored()) {
+            return;
+        }
+        lock.lock();
+        try {
+            if (expectedGeneration == generation) {
+                new AbortedChunkFiles(files).storeIfPossible(aborted.get());
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /// Writes the epoch history, if it has changed, and the snapshots, and deletes old snapshots.
     /// The writes are durable on return. Does nothing if the generation has ended.
     public void write(
@@ -121,10 +165,17 @@ public final class LogMetadataFileWriter {
                 writtenEpochs = epochs;
             }
             for (var snapshot : snapshots) {
+                if (snapshot.aborted != null) {
+                    new AbortedChunkFiles(files).store(snapshot.aborted);
+                }
                 files.writeProducerSnapshot(snapshot.offset, snapshot.bytes);
             }
             if (!snapshots.isEmpty()) {
                 files.deleteOldProducerSnapshots(RETAINED_SNAPSHOTS, logStartOffset.getAsLong());
+                var newest = snapshots.getLast().aborted;
+                if (newest != null) {
+                    new AbortedChunkFiles(files).deleteExcept(newest, aborted.get());
+                }
             }
         } finally {
             lock.unlock();

@@ -4,6 +4,7 @@ package dev.weir.log.salvage;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
 import dev.weir.log.producer.ProducerStates;
+import dev.weir.log.producer.TransactionOutcomes;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
@@ -22,6 +23,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /// Builds a new log for a partition from the intact records of its replicas, following a
 /// [SalvagePlan]. Runs on the node that the plan names.
@@ -30,6 +32,9 @@ import java.util.Map;
 /// staging directory. Lost offsets become a gap like those that compaction leaves, which consumers
 /// and followers skip. Empty batches mark the end of a gap and the start of each leader epoch in
 /// it.
+///
+/// The batches of a transaction whose marker may be among the lost offsets are dropped too (see
+/// [TransactionOutcomes]). Otherwise the producer's next marker could commit aborted records.
 ///
 /// Not thread-safe. All methods block on disk I/O.
 public final class LogRebuilder {
@@ -50,6 +55,7 @@ public final class LogRebuilder {
     private final RemoteReader remote;
     private final LogConfig config;
     private final List<ReusedSegment> reusedSegments = new ArrayList<>();
+    private final TransactionOutcomes outcomes = new TransactionOutcomes();
     private @Nullable SealedSegmentWriter writer;
     private long nextOffset;
     private int epoch = -1;
@@ -84,6 +90,9 @@ public final class LogRebuilder {
         staging.create();
         try {
             staging.writeLogStart(plan.startOffset());
+            if (!plan.lostRanges().isEmpty() || plan.skippedOffsets() > 0) {
+                findOutcomes();
+            }
             plan.sourceRanges().forEach(this::stage);
             finishSegmentAt(plan.endOffset());
         } finally {
@@ -93,8 +102,31 @@ public final class LogRebuilder {
         }
     }
 
+    private void findOutcomes() {
+        long endOffset = plan.startOffset();
+        for (var sourceRange : plan.sourceRanges()) {
+            var range = sourceRange.range();
+            if (range.from() > endOffset) {
+                outcomes.addLoss();
+            }
+            var log = localLog(sourceRange);
+            if (log == null
+                    || log.segments().stream().anyMatch(SalvageableSegment::hasTransactions)) {
+                read(sourceRange, range, outcomes::add);
+            }
+            endOffset = range.to();
+        }
+        if (plan.endOffset() > endOffset) {
+            outcomes.addLoss();
+        }
+    }
+
+    private @Nullable SalvageableLog localLog(SalvagePlan.SourceRange sourceRange) {
+        return sourceRange.nodeId() == plan.nodeId() ? local.get(sourceRange.directory()) : null;
+    }
+
     private void stage(SalvagePlan.SourceRange sourceRange) {
-        var log = sourceRange.nodeId() == plan.nodeId() ? local.get(sourceRange.directory()) : null;
+        var log = localLog(sourceRange);
         if (log != null) {
             for (var segment : log.segments()) {
                 long from = Math.max(segment.baseOffset(), plan.startOffset());
@@ -102,8 +134,9 @@ public final class LogRebuilder {
                 if (segment.isFullyIntact()
                         && sourceRange.range().from() <= from
                         && from < to
-                        && to <= sourceRange.range().to()) {
-                    copy(sourceRange, log, from);
+                        && to <= sourceRange.range().to()
+                        && !outcomes.hasDoubtIn(from, to)) {
+                    copy(sourceRange, from);
                     finishSegmentAt(from);
                     reusedSegments.add(
                             new ReusedSegment(log.files().directory(), segment.baseOffset()));
@@ -113,28 +146,55 @@ public final class LogRebuilder {
             }
             copyProducerSnapshots(log.files(), sourceRange.range());
         }
-        copy(sourceRange, log, sourceRange.range().to());
+        copy(sourceRange, sourceRange.range().to());
     }
 
+    /// The transactions in a snapshot describe the batches of one replica before the loss, so such
+    /// a snapshot is left out and recovery replays the rebuilt log.
     private void copyProducerSnapshots(PartitionFiles from, OffsetRange range) {
         for (long offset : from.producerSnapshots()) {
             if (range.from() <= offset && offset <= range.to()) {
                 from.readProducerSnapshot(offset, ProducerStates.DEFAULT_MAX_PRODUCERS)
+                        .filter(states -> offset == plan.startOffset() || !states.hasTransactions())
                         .ifPresent(
                                 states ->
                                         staging.writeProducerSnapshot(
-                                                offset, states.encodeSnapshot()));
+                                                offset,
+                                                states.snapshotAt(offset).encodeSnapshot()));
             }
         }
     }
 
-    private void copy(SalvagePlan.SourceRange sourceRange, @Nullable SalvageableLog log, long to) {
-        for (long from = Math.max(nextOffset, sourceRange.range().from());
-                from < to;
-                from = nextOffset) {
+    private void copy(SalvagePlan.SourceRange sourceRange, long to) {
+        long from = Math.max(nextOffset, sourceRange.range().from());
+        if (from < to) {
+            read(sourceRange, new OffsetRange(from, to), this::copy);
+        }
+    }
+
+    private void copy(RecordBatch batch) {
+        if (batch.leaderEpoch() < epoch) {
+            throw new LogException.CorruptLogException(
+                    staging.directory(),
+                    0,
+                    "a leader epoch of at least " + epoch,
+                    batch.toString());
+        }
+        markEpochsBelow(batch.baseOffset(), batch.leaderEpoch());
+        add(
+                outcomes.isInDoubt(batch)
+                        ? RecordBatch.at(RecordBatchFilter.placeholderFor(batch), 0)
+                        : batch);
+    }
+
+    /// Passes the batches in a part of a source range to `visitor`, in order.
+    private void read(
+            SalvagePlan.SourceRange sourceRange, OffsetRange part, Consumer<RecordBatch> visitor) {
+        var log = localLog(sourceRange);
+        for (long from = part.from(); from < part.to(); ) {
             var rest =
                     new SalvagePlan.SourceRange(
-                            new OffsetRange(from, to),
+                            new OffsetRange(from, part.to()),
                             sourceRange.nodeId(),
                             sourceRange.directory());
             var batches = (log == null ? remote.read(rest) : log.read(rest.range())).slice();
@@ -144,17 +204,16 @@ public final class LogRebuilder {
             for (int at = 0; at < batches.limit(); ) {
                 if (!(BatchValidator.checkStored(batches, at, batches.limit() - at)
                                 instanceof BatchValidationResult.Valid(var batch))
-                        || batch.baseOffset() < nextOffset
-                        || batch.nextOffset() > to
-                        || batch.leaderEpoch() < epoch) {
+                        || batch.baseOffset() < from
+                        || batch.nextOffset() > part.to()) {
                     throw new LogException.CorruptLogException(
                             staging.directory(),
                             at,
                             "valid batches in offset order from " + rest,
                             "a batch that is corrupt, out of order or outside that range");
                 }
-                markEpochsBelow(batch.baseOffset(), batch.leaderEpoch());
-                add(batch);
+                visitor.accept(batch);
+                from = batch.nextOffset();
                 at += batch.sizeBytes();
             }
         }

@@ -22,6 +22,7 @@ import java.util.List;
 ///
 /// @param chunks consecutive intact batches, ascending, in units of about [#CHUNK_BYTES]
 /// @param isFullyIntact whether the segment is sealed and exactly matches its sidecar
+/// @param hasTransactions whether an intact batch is transactional
 /// @param knownEndOffset the end of the segment according to its name, sidecar and batches; an
 ///   unreadable tail of unknown length counts as one offset
 /// @param epochs the leader epochs of the intact batches up to the end of this segment
@@ -29,6 +30,7 @@ record SalvageableSegment(
         long baseOffset,
         List<Chunk> chunks,
         boolean isFullyIntact,
+        boolean hasTransactions,
         long knownEndOffset,
         LeaderEpochHistory epochs) {
 
@@ -55,7 +57,7 @@ record SalvageableSegment(
         if (sidecar != null
                 && !(sidecar.identity().topicId().equals(expectedIdentity.topicId())
                         && sidecar.identity().partition() == expectedIdentity.partition())) {
-            return new SalvageableSegment(baseOffset, List.of(), false, 0, epochs);
+            return new SalvageableSegment(baseOffset, List.of(), false, false, 0, epochs);
         }
         try (var file = disk.open(files.log(baseOffset))) {
             var scanner = new Scanner(file, sidecar, baseOffset, nextBaseOffset, epochs);
@@ -76,6 +78,7 @@ record SalvageableSegment(
         private final long offsetLimit;
         private LeaderEpochHistory epochs;
         private long nextOffset;
+        private boolean hasTransactions;
 
         /// The position at which the last intact batch ends.
         private long intactPosition;
@@ -115,7 +118,12 @@ record SalvageableSegment(
                 knownEnd++;
             }
             return new SalvageableSegment(
-                    baseOffset, List.copyOf(chunks), isFullyIntact, knownEnd, epochs);
+                    baseOffset,
+                    List.copyOf(chunks),
+                    isFullyIntact,
+                    hasTransactions,
+                    knownEnd,
+                    epochs);
         }
 
         private boolean tryAccept(long position) {
@@ -140,6 +148,7 @@ record SalvageableSegment(
                 fromPosition = last.fromPosition();
             }
             index.add(batch, (int) position);
+            hasTransactions |= batch.isTransactional();
             epochs = epochs.assign(batch.leaderEpoch(), batch.baseOffset());
             nextOffset = batch.nextOffset();
             intactPosition = position + batch.sizeBytes();

@@ -10,6 +10,7 @@ import java.util.OptionalLong;
 /// | `%020d.log` | the batches from this base offset; named as in Kafka, so that Kafka's tools can read it |
 /// | `%020d.sidecar` | the segment's identity, index and end; see [SegmentSidecar] |
 /// | `%020d.producers` | the producer snapshot at this offset |
+/// | `%020d.<checksum>.aborted` | a chunk of the aborted index, up to the marker at this offset |
 /// | `<name>.<nonce>.gone` | a file that was removed from the log and awaits deletion |
 /// | `<nonce>.prepared` | preallocated space for the next segment, or a segment that is being rebuilt |
 /// | `<name>.<nonce>.cleaned` | a compacted segment that is not installed yet |
@@ -18,6 +19,7 @@ public final class SegmentFileNames {
     public static final String LOG = ".log";
     public static final String SIDECAR = ".sidecar";
     public static final String PRODUCERS = ".producers";
+    public static final String ABORTED = ".aborted";
     public static final String DELETED = ".gone";
     public static final String PREALLOCATED = ".prepared";
     public static final String CLEANED = ".cleaned";

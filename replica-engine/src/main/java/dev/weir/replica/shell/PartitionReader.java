@@ -133,6 +133,12 @@ final class PartitionReader {
             return;
         }
         var index = log.abortedIndex();
+        if (!mayBlock
+                && index.mayBlock(command.offset())
+                && command.isolation() == IsolationLevel.READ_COMMITTED) {
+            readCold(fetch, state, endOffset);
+            return;
+        }
         try {
             switch (log.read(command.offset(), command.maxBytes(), endOffset, mayBlock)) {
                 case ReadResult.Batches(var slice) ->
@@ -155,10 +161,16 @@ final class PartitionReader {
     /// @param index obtained after `state` and before the read
     private FetchOutcome isolate(
             FetchParams command, ReplicaStateSnapshot state, LogSlice slice, AbortedIndex index) {
-        var aborted =
-                command.isolation() == IsolationLevel.READ_COMMITTED
-                        ? index.overlapping(command.offset(), slice.nextOffset())
-                        : List.<AbortedTransaction>of();
+        List<AbortedTransaction> aborted;
+        try {
+            aborted =
+                    command.isolation() == IsolationLevel.READ_COMMITTED
+                            ? index.overlapping(command.offset(), slice.nextOffset())
+                            : List.of();
+        } catch (LogException e) {
+            slice.release();
+            throw e;
+        }
         if (aborted.isEmpty() || command.listsAborted()) {
             return data(state, slice, aborted);
         }
