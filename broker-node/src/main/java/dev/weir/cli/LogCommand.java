@@ -6,6 +6,7 @@ import dev.weir.log.disk.RealDisk;
 import dev.weir.log.inspection.InspectedBatch;
 import dev.weir.log.inspection.InspectionVisitor;
 import dev.weir.log.inspection.LogInspector;
+import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
@@ -21,6 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 
 /// The `weir log` command group, which dumps, verifies and restores log segment files offline.
@@ -186,7 +188,9 @@ final class LogCommand extends Subcommand.Group {
                     .put("producerEpoch", (int) header.producerEpoch())
                     .put("baseSequence", header.baseSequence())
                     .put("maxTimestampMs", header.maxTimestampMs())
+                    .put("transactional", batch.isTransactional())
                     .put("control", batch.isControl())
+                    .put("marker", outcome(batch).orElse(null))
                     .put("crc", "%08x".formatted(header.crc()));
         }
 
@@ -205,7 +209,18 @@ final class LogCommand extends Subcommand.Group {
                     header.producerEpoch(),
                     header.baseSequence(),
                     header.crc(),
-                    batch.isControl() ? ", control" : "");
+                    flags(batch));
+        }
+
+        private static String flags(RecordBatch batch) {
+            if (batch.isControl()) {
+                return outcome(batch).map(it -> ", " + it + " marker").orElse(", control");
+            }
+            return batch.isTransactional() ? ", transactional" : "";
+        }
+
+        private static Optional<String> outcome(RecordBatch batch) {
+            return EndMarker.decode(batch).map(marker -> marker.isCommit() ? "commit" : "abort");
         }
 
         private static String codec(RecordBatch batch) {

@@ -10,6 +10,7 @@ import dev.weir.log.disk.RealDisk;
 import dev.weir.log.inspection.InspectedBatch;
 import dev.weir.log.inspection.InspectionVisitor;
 import dev.weir.log.inspection.LogInspector;
+import dev.weir.log.producer.TransactionOutcomes;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
@@ -35,7 +36,8 @@ import java.util.function.Consumer;
             "Appends the records of a partition directory that no node writes to, such as an"
                     + " orphaned one, to a topic. The directory is only read.",
             "Keys, values, headers, timestamps and order are preserved; offsets are not. Running it"
-                    + " twice appends the records twice."
+                    + " twice appends the records twice.",
+            "Records of transactions that the directory does not show as committed are skipped."
         },
         footer = {
             "",
@@ -64,7 +66,9 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
 
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     private Consumer<Record> sink = _ -> {};
+    private final TransactionOutcomes outcomes = new TransactionOutcomes();
     private long records;
+    private long skippedRecords;
     private long problems;
 
     @Override
@@ -88,6 +92,7 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
                                 client, topic, partition == null ? id.get().partition() : partition)
                         .getFirst()
                         .partition();
+        findOutcomes();
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             sink = record -> send(producer, target, record);
             LogInspector.inspect(new RealDisk(), directory, this);
@@ -102,15 +107,39 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
                                         .put("topic", topic)
                                         .put("partition", target)
                                         .put("records", records)
+                                        .put("skippedRecords", skippedRecords)
                                         .put("problems", problems)
                                 : "restored %d record(s) to partition %d of %s"
                                         .formatted(records, target, topic));
+        if (skippedRecords > 0 && !isJsonOutput()) {
+            out().printf(
+                            "skipped %d record(s) of transactions that were aborted or had not"
+                                    + " ended%n",
+                            skippedRecords);
+        }
         if (problems > 0) {
             throw new CommandFailedException(
                     directory
                             + " is corrupt, so records may be missing: use the replica on another"
                             + " node");
         }
+    }
+
+    private void findOutcomes() {
+        LogInspector.inspect(
+                new RealDisk(),
+                directory,
+                new InspectionVisitor() {
+                    @Override
+                    public void batch(InspectedBatch header, RecordBatch batch) {
+                        outcomes.add(batch);
+                    }
+
+                    @Override
+                    public void problem(Path file, long position, String text) {
+                        outcomes.addLoss();
+                    }
+                });
     }
 
     private void send(Producer producer, int target, Record record) {
@@ -140,6 +169,10 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
     @Override
     public void batch(InspectedBatch header, RecordBatch batch) {
         if (batch.isControl()) {
+            return;
+        }
+        if (!outcomes.isCommitted(batch)) {
+            skippedRecords += batch.recordCount();
             return;
         }
         try {

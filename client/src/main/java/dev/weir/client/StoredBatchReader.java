@@ -18,7 +18,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /// Reads the committed record batches of one partition as they are stored, without decoding or
-/// validating them. It is the counterpart of [OffsetPreservingWriter], for tools that copy logs.
+/// validating them. Batches of aborted transactions are left out or replaced by empty batches;
+/// markers are included. It is the counterpart of [OffsetPreservingWriter], for tools that copy
+/// logs.
 ///
 /// The topic is addressed by its ID, so a topic that is deleted and created again fails with
 /// `UNKNOWN_TOPIC_ID`. Reads are not retried, because the log may have been truncated while its
@@ -39,15 +41,18 @@ public final class StoredBatchReader implements AutoCloseable {
     /// The range of readable offsets.
     ///
     /// @param logStartOffset the first retained offset, inclusive
-    /// @param highWatermark the end of the committed records, exclusive
-    public record Bounds(long logStartOffset, long highWatermark) {}
+    /// @param highWatermark the end of the replicated records, exclusive
+    /// @param lastStableOffset the end of the readable records, exclusive; below the high watermark
+    ///   while a transaction is open
+    public record Bounds(long logStartOffset, long highWatermark, long lastStableOffset) {}
 
     /// The batches of one fetch response.
     ///
     /// @param batches at least one whole v2 batch, in offset order; read-only
-    /// @param highWatermark the end of the committed records when the batches were read, exclusive
+    /// @param lastStableOffset the end of the readable records when the batches were read,
+    ///   exclusive
     /// @param leaderEpoch the epoch of the leader that served them
-    public record Chunk(ByteBuffer batches, long highWatermark, int leaderEpoch) {}
+    public record Chunk(ByteBuffer batches, long lastStableOffset, int leaderEpoch) {}
 
     StoredBatchReader(RetryingRpcClient rpc, TopicPartition partition, String topicId) {
         this.nodes = rpc.nodes();
@@ -73,7 +78,12 @@ public final class StoredBatchReader implements AutoCloseable {
                         channel ->
                                 rpc.withAttemptDeadline(FetchServiceGrpc.newBlockingStub(channel))
                                         .listOffsets(request));
-        return new Bounds(response.getLogStartOffset(), response.getHighWatermark());
+        return new Bounds(
+                response.getLogStartOffset(),
+                response.getHighWatermark(),
+                response.hasLastStableOffset()
+                        ? response.getLastStableOffset()
+                        : response.getHighWatermark());
     }
 
     /// Starts reading from the current leader, at the batch that contains `offset` or, if
@@ -93,8 +103,8 @@ public final class StoredBatchReader implements AutoCloseable {
                         .build());
     }
 
-    /// Blocks until the next batches arrive. Call it only while records below a known high
-    /// watermark remain to be read.
+    /// Blocks until the next batches arrive. Call it only while records below a known last stable
+    /// offset remain to be read.
     ///
     /// @throws ClientException if the fetch fails, or nothing arrives within the request timeout
     /// @throws IllegalStateException if [#seek] has not been called
@@ -114,7 +124,9 @@ public final class StoredBatchReader implements AutoCloseable {
                 current.onConsumed(batches.size());
                 return new Chunk(
                         batches.asReadOnlyByteBuffer().slice(),
-                        response.getHighWatermark(),
+                        response.hasLastStableOffset()
+                                ? response.getLastStableOffset()
+                                : response.getHighWatermark(),
                         response.getLeaderEpoch());
             }
         }

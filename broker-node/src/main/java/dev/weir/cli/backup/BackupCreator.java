@@ -59,6 +59,11 @@ public final class BackupCreator {
                     ConfigKeys.TIMESTAMP_TYPE.name(),
                     ConfigKeys.MAX_MESSAGE_BYTES.name());
 
+    /// How long a run waits for the transactions that are open at its start, unless the retry
+    /// timeout is shorter.
+    private static final long MAX_TRANSACTION_WAIT_NS = 10_000_000_000L;
+
+    private final long retryTimeoutNs;
     private final WeirClient client;
     private final Admin admin;
     private final BackupDirectory directory;
@@ -91,6 +96,7 @@ public final class BackupCreator {
         this.admin = client.admin();
         this.directory = directory;
         this.listener = listener;
+        this.retryTimeoutNs = TimeUnit.NANOSECONDS.convert(retryTimeout);
         this.retrier = new ClusterRetrier(retryTimeout, listener);
     }
 
@@ -335,10 +341,12 @@ public final class BackupCreator {
                         listener.onProgress(
                                 "reading end offsets: %,d of %,d partitions"
                                         .formatted(finished, all.size())));
+        long transactionDeadlineNs =
+                System.nanoTime() + Math.min(MAX_TRANSACTION_WAIT_NS, retryTimeoutNs);
         try {
             ParallelTasks.run(
                     all,
-                    task -> runStep(task, task::copy),
+                    task -> runStep(task, () -> task.copy(transactionDeadlineNs)),
                     finished -> {
                         if (System.nanoTime() - nextCheckpointNs >= 0) {
                             saveCheckpoint(resumed);

@@ -66,7 +66,9 @@ public final class BackupVerifier {
         try (var reader = new BackupBatchReader(directory, part.partition.segments())) {
             for (var batch = reader.next(); batch != null; batch = reader.next()) {
                 readBytes.addAndGet(batch.sizeBytes());
-                if (batch.nextOffset() > startOffset && batch.recordCount() > 0) {
+                if (batch.nextOffset() > startOffset
+                        && batch.recordCount() > 0
+                        && !batch.isControl()) {
                     records += countFrom(batch, startOffset);
                     retainedBytes += batch.sizeBytes();
                     maxBatchBytes = Math.max(maxBatchBytes, batch.sizeBytes());

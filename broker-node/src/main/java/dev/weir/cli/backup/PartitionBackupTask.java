@@ -19,6 +19,7 @@ import dev.weir.record.RecordLimits;
 import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 
 /// Brings the backup of one partition up to date.
 ///
@@ -28,6 +29,8 @@ import java.util.concurrent.atomic.AtomicLong;
 final class PartitionBackupTask {
     /// The number of bytes after which progress is made durable.
     private static final long FLUSH_BYTES = 8 << 20;
+
+    private static final long TRANSACTION_POLL_NS = 100_000_000;
 
     private final WeirClient client;
     private final BackupDirectory directory;
@@ -42,6 +45,9 @@ final class PartitionBackupTask {
 
     /// The offset up to which this run copies, exclusive.
     private long targetOffset;
+
+    /// Whether a transaction was open below the end offset when that was captured.
+    private boolean hasOpenTransaction;
 
     /// Whether the state comes from an earlier run, as opposed to a copy that this run began.
     private boolean isContinued;
@@ -90,15 +96,41 @@ final class PartitionBackupTask {
     /// Fixes the offset at which this run ends, so that it ends even while producers write.
     void captureEndOffset() {
         try (var reader = client.storedBatchReader(partition, topic.id())) {
-            targetOffset = reader.bounds().highWatermark();
+            var bounds = reader.bounds();
+            targetOffset = bounds.highWatermark();
+            hasOpenTransaction = bounds.lastStableOffset() < targetOffset;
+        }
+    }
+
+    /// Waits until the transactions below the captured end offset have ended. If one is still open
+    /// at the deadline, this run ends before it.
+    ///
+    /// @param deadlineNs a value of [System#nanoTime]
+    private void awaitTransactions(StoredBatchReader reader, long deadlineNs) {
+        var bounds = reader.bounds();
+        while (bounds.lastStableOffset() < Math.min(targetOffset, bounds.highWatermark())) {
+            if (System.nanoTime() - deadlineNs >= 0) {
+                listener.onWarning(
+                        "%s: a transaction is open at offset %d, so the records from there on are left to the next backup; see 'weir transaction list'"
+                                .formatted(partition, bounds.lastStableOffset()));
+                targetOffset = bounds.lastStableOffset();
+                return;
+            }
+            LockSupport.parkNanos(TRANSACTION_POLL_NS);
+            bounds = reader.bounds();
         }
     }
 
     /// Copies the partition up to the captured end offset.
     ///
+    /// @param transactionDeadlineNs the value of [System#nanoTime] until which to wait for open
+    ///   transactions
     /// @throws ClientException if the cluster fails; calling the method again resumes
-    void copy() {
+    void copy(long transactionDeadlineNs) {
         try (var reader = client.storedBatchReader(partition, topic.id())) {
+            if (hasOpenTransaction) {
+                awaitTransactions(reader, transactionDeadlineNs);
+            }
             boolean isComplete = false;
             while (!isComplete) {
                 try {
@@ -122,7 +154,7 @@ final class PartitionBackupTask {
             onDiverged();
         }
         skipDeleted(bounds.logStartOffset());
-        targetOffset = Math.min(targetOffset, bounds.highWatermark());
+        targetOffset = Math.min(targetOffset, bounds.lastStableOffset());
         var unconfirmed = state.lastBatch();
         long nextOffset = state.endOffset();
         if (unconfirmed == null && nextOffset >= targetOffset) {
@@ -138,7 +170,7 @@ final class PartitionBackupTask {
         while (true) {
             for (var batch : RecordBatches.in(chunk.batches())) {
                 if (batch.nextOffset() > nextOffset && nextOffset < targetOffset) {
-                    if (!accept(batch, nextOffset, chunk.highWatermark())) {
+                    if (!accept(batch, nextOffset, chunk.lastStableOffset())) {
                         return false;
                     }
                     nextOffset = batch.nextOffset();
@@ -196,7 +228,7 @@ final class PartitionBackupTask {
     }
 
     /// Appends a batch, or returns `false` if the partition must be copied from its start instead.
-    private boolean accept(RecordBatch batch, long expectedOffset, long highWatermark) {
+    private boolean accept(RecordBatch batch, long expectedOffset, long lastStableOffset) {
         requireIntact(batch);
         boolean lacksRecords =
                 batch.baseOffset() > expectedOffset
@@ -212,7 +244,7 @@ final class PartitionBackupTask {
             }
             // The records that replaced the removed ones may lie beyond the captured end offset.
             // Without them, their keys would be missing from the backup.
-            targetOffset = Math.max(targetOffset, highWatermark);
+            targetOffset = Math.max(targetOffset, lastStableOffset);
         }
         var segment = writerFor(batch);
         segment.append(batch);

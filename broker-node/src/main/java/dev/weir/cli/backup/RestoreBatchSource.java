@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 
 /// Yields the batches that restore one partition: the backed-up batches without their producer ids,
-/// and empty batches for all other offsets from 0 to the end offset.
+/// and empty batches for all other offsets from 0 to the end offset, including those of markers.
 ///
 /// The sequence depends only on the backup, so that a resumed restore can compare it with what the
 /// cluster already has. Not thread-safe.
@@ -54,7 +54,7 @@ final class RestoreBatchSource implements AutoCloseable {
         }
         if (batch.nextOffset() > partition.logStartOffset()) {
             addGapUpTo(batch.baseOffset());
-            if (batch.recordCount() == 0) {
+            if (batch.recordCount() == 0 || batch.isControl()) {
                 addGapUpTo(batch.nextOffset());
             } else {
                 pending.add(CopiedBatches.copyOf(batch));

@@ -8,14 +8,23 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
 import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 
 /// Copies committed consumer group offsets from the source Kafka cluster to Weir. Not thread-safe.
 public final class GroupOffsetCopier {
+
+    /// How long a run waits for the transactions that hold offsets of the groups.
+    private static final long PENDING_OFFSETS_WAIT_NS = 10_000_000_000L;
+
+    private static final long POLL_NS = 100_000_000;
 
     private final WeirClient weir;
     private final SourceClusterClient source;
@@ -38,10 +47,10 @@ public final class GroupOffsetCopier {
     ///   offsets are capped
     Result run(Map<TopicPartition, Long> endOffsets) {
         int groups = 0;
+        long deadlineNs = System.nanoTime() + PENDING_OFFSETS_WAIT_NS;
         var warnings = new ArrayList<String>();
         for (var group : groupNames()) {
-            var offsets = committed(group);
-            offsets.keySet().retainAll(endOffsets.keySet());
+            var offsets = stableOffsets(group, endOffsets.keySet(), deadlineNs, warnings);
             if (offsets.isEmpty()) {
                 continue;
             }
@@ -68,12 +77,38 @@ public final class GroupOffsetCopier {
                 .toList();
     }
 
-    private Map<TopicPartition, CommittedOffset> committed(String group) {
+    /// Returns a group's offsets once no transaction has pending offsets for them. A transaction
+    /// can be committed before its marker reaches the group, and the offsets before it would make
+    /// the group process its input again.
+    private Map<TopicPartition, CommittedOffset> stableOffsets(
+            String group, Set<TopicPartition> partitions, long deadlineNs, List<String> warnings) {
+        var offsets = committed(group, false);
+        offsets.keySet().retainAll(partitions);
+        var pending = new HashSet<>(offsets.keySet());
+        while (!pending.isEmpty()) {
+            // Kafka's Admin leaves out the partitions with pending offsets instead of failing.
+            var stable = committed(group, true);
+            stable.keySet().retainAll(partitions);
+            offsets.putAll(stable);
+            pending.removeAll(stable.keySet());
+            if (!pending.isEmpty() && System.nanoTime() - deadlineNs >= 0) {
+                warnings.add(
+                        "group %s has an open transaction in %d partition(s): the offsets before it were copied; migrate again after it has ended"
+                                .formatted(group, pending.size()));
+                break;
+            }
+            LockSupport.parkNanos(pending.isEmpty() ? 0 : POLL_NS);
+        }
+        return offsets;
+    }
+
+    private Map<TopicPartition, CommittedOffset> committed(String group, boolean requiresStable) {
+        var options = new ListConsumerGroupOffsetsOptions().requireStable(requiresStable);
         var found =
                 source.call(
                         "for the offsets of " + group,
                         admin ->
-                                admin.listConsumerGroupOffsets(group)
+                                admin.listConsumerGroupOffsets(group, options)
                                         .partitionsToOffsetAndMetadata());
         var offsets = new HashMap<TopicPartition, CommittedOffset>();
         found.forEach(

@@ -5,8 +5,8 @@ import static dev.weir.record.RecordBatchFormat.*;
 
 import dev.weir.cli.copy.CopiedBatches;
 import dev.weir.client.TopicPartition;
+import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
-import dev.weir.record.RecordReader;
 
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -26,9 +26,6 @@ import java.util.Set;
 ///
 /// Transaction markers and aborted records are dropped, leaving their offsets empty. Stateless.
 final class SourceBatchConverter {
-
-    /// The control record type of an abort marker, stored in its key.
-    private static final int ABORT = 0;
 
     private SourceBatchConverter() {}
 
@@ -87,7 +84,7 @@ final class SourceBatchConverter {
                 CopiedBatches.fillGap(copies, next, batch.baseOffset());
                 copies.add(CopiedBatches.copyOf(batch));
             } else {
-                if (batch.isControl() && isAbort(batch)) {
+                if (EndMarker.decode(batch).filter(marker -> !marker.isCommit()).isPresent()) {
                     abortedProducers.remove(batch.producerId());
                 }
                 CopiedBatches.fillGap(copies, next, batch.nextOffset());
@@ -100,14 +97,6 @@ final class SourceBatchConverter {
 
     private static boolean isAborted(RecordBatch batch, Set<Long> abortedProducers) {
         return batch.isTransactional() && abortedProducers.contains(batch.producerId());
-    }
-
-    private static boolean isAbort(RecordBatch marker) {
-        if (marker.recordCount() == 0) {
-            return false; // Compaction removed the marker's record.
-        }
-        var key = RecordReader.open(marker).next().key();
-        return key != null && key.remaining() >= 4 && key.getShort(key.position() + 2) == ABORT;
     }
 
     /// Returns the base offset of the first fetched batch, which may be below the requested offset.

@@ -37,7 +37,8 @@ final class DeleteRecordsOperation {
 
     private static final Logger LOG = LoggerFactory.getLogger(DeleteRecordsOperation.class);
 
-    /// The special offset that means the high watermark, as in Kafka.
+    /// The special offset that means the high watermark in Kafka. While a transaction is open, it
+    /// means the last stable offset.
     private static final long HIGH_WATERMARK = -1;
 
     /// How far the caller's clock may be ahead of this node's.
@@ -154,6 +155,8 @@ final class DeleteRecordsOperation {
                     errors.outOfRange(end, response.logStartOffset(), response.highWatermark()));
         } else if (end <= response.logStartOffset()) {
             markDeleted(response.logStartOffset());
+        } else if (end > response.lastStableOffset()) {
+            markRejected(errors(OptionalInt.empty()).beyondOpenTransaction(end, response));
         } else {
             toDelete = new DeletionBoundary(end, response.leaderEpoch());
         }

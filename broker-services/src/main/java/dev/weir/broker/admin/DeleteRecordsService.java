@@ -30,9 +30,9 @@ import java.util.function.Function;
 /// Deletes a partition's records before a given offset or timestamp, like Kafka's DeleteRecords
 /// (ADR 0018). Stateless.
 ///
-/// Each partition's leader resolves the position and checks it against the high watermark, and the
-/// controller commits the deletion to the metadata log. The response is sent once the leaders have
-/// advanced their log start offsets.
+/// Each partition's leader resolves the position and checks it against the last stable offset, and
+/// the controller commits the deletion to the metadata log. The response is sent once the leaders
+/// have advanced their log start offsets.
 public final class DeleteRecordsService {
 
     private final MetadataSource metadata;
@@ -59,8 +59,8 @@ public final class DeleteRecordsService {
 
     /// The records to delete from one partition.
     ///
-    /// @param before the position before which all records are deleted; offset -1 means the high
-    ///   watermark
+    /// @param before the position before which all records are deleted; offset -1 means the last
+    ///   stable offset
     public record PartitionRequest(RequestedPartition partition, ReadStartPosition before) {}
 
     /// Deletes records. Each partition succeeds or fails independently.

@@ -223,6 +223,20 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                 .with("high_watermark", highWatermark);
     }
 
+    /// Returns the error for a deletion that would include records of an open transaction.
+    public ApiError beyondOpenTransaction(long offset, ListOffsetsOutcome.Found bounds) {
+        return error(
+                        ErrorReason.OFFSET_OUT_OF_RANGE,
+                        "cannot delete the records before offset "
+                                + offset
+                                + " of %s: a transaction is open at offset "
+                                + bounds.lastStableOffset()
+                                + "; delete up to that offset, or retry after the transaction has"
+                                + " ended")
+                .with("log_start", bounds.logStartOffset())
+                .with("high_watermark", bounds.highWatermark());
+    }
+
     /// Returns the error for a corrupt stored batch.
     ///
     /// @param nextOffset the offset at which reading can resume; empty if it is unknown

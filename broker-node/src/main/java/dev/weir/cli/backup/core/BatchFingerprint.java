@@ -2,6 +2,7 @@
 package dev.weir.cli.backup.core;
 
 import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchFilter;
 
 /// Identifies the last batch of a partition's backup, to find out later whether the cluster's log
 /// still continues from it.
@@ -20,14 +21,17 @@ public record BatchFingerprint(
         UNKNOWN
     }
 
-    /// Returns the fingerprint of a batch.
+    /// Returns the fingerprint of a batch. It ignores the transactional flag, which compaction
+    /// clears.
     public static BatchFingerprint of(RecordBatch batch) {
         return new BatchFingerprint(
                 batch.baseOffset(),
                 batch.nextOffset(),
                 batch.leaderEpoch(),
                 batch.recordCount(),
-                batch.crc());
+                batch.isTransactional()
+                        ? RecordBatchFilter.withoutTransactionalFlag(batch).crc()
+                        : batch.crc());
     }
 
     /// Compares this batch with the first one that the cluster returns for its last offset.
@@ -43,7 +47,9 @@ public record BatchFingerprint(
                 found.baseOffset == baseOffset
                         && found.endOffset == endOffset
                         && found.leaderEpoch == leaderEpoch
-                        && (found.recordCount != recordCount || found.crc == crc);
+                        && (found.recordCount != recordCount
+                                || recordCount == 0
+                                || found.crc == crc);
         return isSameBatch ? Continuity.CONTINUES : Continuity.DIVERGED;
     }
 }
