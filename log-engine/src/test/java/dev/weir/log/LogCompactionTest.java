@@ -125,6 +125,29 @@ class LogCompactionTest {
     }
 
     @Test
+    void recoversAfterCompactionHasRemovedTheBatchAtTheRecoveryPoint() {
+        for (int checkpointed = 1; checkpointed <= 40; checkpointed++) {
+            var ownDisk = new SimulatedDisk();
+            var own = LogFixture.formatted(ownDisk, Path.of("/data"));
+            var directory = own.open();
+            var log = new CompactedLogFixture(directory);
+            for (int i = 1; i <= 80; i++) {
+                log.put("k" + (i % 7 == 0 ? i : 0), "v" + i);
+                if (i == checkpointed) {
+                    log.flush();
+                    directory.checkpoint();
+                }
+            }
+            log.flush();
+            assertThat(log.compact(5_000)).isPositive();
+
+            var restarted = LogFixture.log(own.on(ownDisk.crashed(CrashPolicy.none())).open());
+
+            assertThat(CompactedLogFixture.materialize(restarted)).isEqualTo(log.expected());
+        }
+    }
+
+    @Test
     void removesTombstoneAfterDeleteRetention() {
         keyed.put("a", "1");
         keyed.put("a", null);

@@ -74,7 +74,21 @@ final class SegmentRecoveryScanner {
             LeaderEpochHistory epochs,
             LeaderEpochHistory storedEpochs,
             boolean fullScan,
-            int indexIntervalBytes) {}
+            int indexIntervalBytes) {
+
+        Request withRecoveryPoint(long offset) {
+            return new Request(
+                    log,
+                    sidecar,
+                    identity,
+                    nextBaseOffset,
+                    offset,
+                    epochs,
+                    storedEpochs,
+                    fullScan,
+                    indexIntervalBytes);
+        }
+    }
 
     /// The result of a scan.
     ///
@@ -144,11 +158,35 @@ final class SegmentRecoveryScanner {
                     new SegmentRecoveryScanner(
                             request, file, usableSidecar ? content.orElse(null) : null, state);
             var result = scan.run();
+            if (state == SidecarState.ENDED && result.content() != ContentState.INTACT) {
+                var compacted = scanAsCompacted(request, file, content.orElseThrow());
+                if (compacted.isPresent()) {
+                    return compacted.get();
+                }
+            }
             if (result.sidecar() == SidecarState.STALE && usableSidecar) {
                 return new SegmentRecoveryScanner(request, file, null, SidecarState.STALE).run();
             }
             return result;
         }
+    }
+
+    /// Scans a sealed segment without assuming that a batch ends at the recovery point. Compaction
+    /// may have removed that batch since the recovery point was written.
+    ///
+    /// @return empty unless every batch matches the sidecar's chained checksum as it is stored
+    private static Optional<Result> scanAsCompacted(
+            Request request, DiskFile file, SidecarContent sidecar) {
+        var unverified = request.withRecoveryPoint(0);
+        var result =
+                new SegmentRecoveryScanner(unverified, file, sidecar, SidecarState.ENDED).run();
+        boolean isVerified =
+                result.content() == ContentState.INTACT
+                        && result.repairedHeaders().isEmpty()
+                        && result.end().equals(sidecar.end());
+        return isVerified && result.end().offset() > request.recoveryPoint()
+                ? Optional.of(result)
+                : Optional.empty();
     }
 
     private static SidecarState stateOf(
@@ -283,8 +321,8 @@ final class SegmentRecoveryScanner {
         }
         if (expectedOffset < request.recoveryPoint()
                 && candidate.nextOffset() > request.recoveryPoint()) {
-            // The recovery point is always a batch boundary, so the base offset, which the CRC does
-            // not cover, must be corrupt.
+            // Unless the segment was compacted, the recovery point is a batch boundary, so the base
+            // offset, which the CRC does not cover, must be corrupt.
             return result(ContentState.NOT_AS_WRITTEN, candidate.toString());
         }
         var batch = headerRepair.repairEpoch(position, candidate, epochs);
