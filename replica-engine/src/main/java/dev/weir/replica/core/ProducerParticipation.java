@@ -263,8 +263,10 @@ final class ProducerParticipation<W> {
 
     /// Applies an outcome.
     ///
+    /// @param isCurrentId `false` if the producer id has run out of epochs, so that the grant has
+    ///   no next epoch to extend to
     /// @return `false` if it may concern the open transaction, but only a query can tell
-    boolean onOutcome(OutcomeRun run, long nowMs) {
+    boolean onOutcome(OutcomeRun run, boolean isCurrentId, long nowMs) {
         if (run.keepsEpoch()) {
             return onLegacyOutcome(run, nowMs);
         }
@@ -276,7 +278,8 @@ final class ProducerParticipation<W> {
         }
         if (run.lastEpoch() >= minEpoch) {
             // A new instance begins with an abort, and may use the legacy protocol.
-            if (grant != null && !(run.isCommitted() && run.covers(producerId, minEpoch))) {
+            if (grant != null
+                    && !(isCurrentId && run.isCommitted() && run.covers(producerId, minEpoch))) {
                 discardGrant(nowMs);
             }
             minEpoch = run.lastEpoch() + 1;

@@ -123,7 +123,8 @@ public final class TransactionParticipant<W> {
         for (var run : outcomes.runs()) {
             var producer = find(run.producerId());
             if (producer != null) {
-                boolean isApplied = producer.onOutcome(run, nowMs);
+                boolean isApplied =
+                        producer.onOutcome(run, run.producerId() == outcomes.producerId(), nowMs);
                 update(producer);
                 if (!isApplied) {
                     return;

@@ -205,6 +205,24 @@ class TransactionProtocolTest {
     }
 
     @Test
+    void grantEndsWithTheLastEpochOfItsProducerId() {
+        var identity = cluster.init();
+        long producerId = identity.producerId();
+        while (identity.producerId() == producerId) {
+            first.produce(identity, "a");
+            identity = cluster.end(identity, true);
+        }
+
+        first.produce(
+                new ProducerIdentity(
+                        producerId, (short) (TransactionProtocolFixture.MAX_EPOCH + 1)),
+                "beyond");
+
+        assertThat(first.entries).doesNotContain("beyond");
+        assertThat(first.rejections).containsKey("beyond");
+    }
+
+    @Test
     void lateCopiesOfAllMessagesChangeNothing() {
         var identity = cluster.init();
         for (boolean isCommit : List.of(true, false, false, true)) {
