@@ -17,7 +17,10 @@ enum SimulationScenario {
     SEARCHES,
 
     /// Voters whose disks are restored and cloned: [VoterSimulation].
-    VOTERS;
+    VOTERS,
+
+    /// Transactions on real coordinators, partitions and logs: [TransactionSimulation].
+    TRANSACTIONS;
 
     /// Runs a seed to its end or to the first invariant violation.
     SimulationResult run(long seed, boolean isTracing) {
@@ -28,6 +31,7 @@ enum SimulationScenario {
             case FORWARDING -> ForwardingSimulation.run(seed, isTracing);
             case SEARCHES -> LeaderSearchSimulation.run(seed, isTracing);
             case VOTERS -> VoterSimulation.run(seed, isTracing);
+            case TRANSACTIONS -> TransactionSimulation.run(seed, isTracing);
         };
     }
 
@@ -40,6 +44,7 @@ enum SimulationScenario {
             case FORWARDING -> new ForwardingCounters();
             case SEARCHES -> new LeaderSearchCounters();
             case VOTERS -> new VoterCounters();
+            case TRANSACTIONS -> new TransactionCounters();
         };
     }
 
@@ -47,7 +52,7 @@ enum SimulationScenario {
     String command(long seed) {
         return switch (this) {
             case CLUSTER -> "./weir-sim " + seed;
-            case GROUPS, CLASSIC, FORWARDING, SEARCHES, VOTERS ->
+            case GROUPS, CLASSIC, FORWARDING, SEARCHES, VOTERS, TRANSACTIONS ->
                     "./weir-sim " + argument() + " " + seed;
         };
     }

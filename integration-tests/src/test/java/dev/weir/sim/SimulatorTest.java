@@ -58,6 +58,12 @@ class SimulatorTest {
         assertInvariantsHold(SimulationScenario.VOTERS, 100);
     }
 
+    @Test
+    @Timeout(value = 1, unit = TimeUnit.HOURS)
+    void transactionInvariantsHoldInEverySeed() {
+        assertInvariantsHold(SimulationScenario.TRANSACTIONS, 20);
+    }
+
     /// In seed 2034, a voter whose history was discarded had recovered in a later term than the
     /// kept history reaches. In the other seeds, a stale voter in a quorum of five relied on a
     /// restored voter that had not yet been found stale.
@@ -126,7 +132,12 @@ class SimulatorTest {
 
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
-    @CsvSource({"CLUSTER, 171, 700", "GROUPS, 101, 900", "CLASSIC, 101, 400"})
+    @CsvSource({
+        "CLUSTER, 171, 700",
+        "GROUPS, 101, 900",
+        "CLASSIC, 101, 400",
+        "TRANSACTIONS, 21, 200"
+    })
     @Tag("long")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void invariantsHoldInFurtherSeeds(SimulationScenario scenario, long from, long count) {

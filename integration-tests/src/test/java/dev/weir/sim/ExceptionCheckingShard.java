@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.broker.coordinator.core.CoordinatorShard;
+import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.metadata.image.ClusterImage;
+
+/// Turns the exceptions of a coordinator shard into violations. The runtime would otherwise hide
+/// them by reloading the shard.
+record ExceptionCheckingShard<
+                S extends CoordinatorShard<E, F, R>, E, F extends CoordinatorShard.Effect, R>(
+        S shard) implements CoordinatorShard<E, F, R> {
+
+    @Override
+    public void replay(R record) {
+        run(() -> shard.replay(record));
+    }
+
+    @Override
+    public void onLoaded(ClusterImage image, CoordinatorTimestamp time) {
+        run(() -> shard.onLoaded(image, time));
+    }
+
+    @Override
+    public void handle(E event, CoordinatorTimestamp time) {
+        run(() -> shard.handle(event, time));
+    }
+
+    @Override
+    public boolean isDisconnect(E event) {
+        return shard.isDisconnect(event);
+    }
+
+    @Override
+    public void onMetadataChanged(ClusterImage image, CoordinatorTimestamp time) {
+        run(() -> shard.onMetadataChanged(image, time));
+    }
+
+    @Override
+    public void tick(CoordinatorTimestamp time) {
+        run(() -> shard.tick(time));
+    }
+
+    @Override
+    public long deadlineMs() {
+        return shard.deadlineMs();
+    }
+
+    @Override
+    public Result<F, R> drain(CoordinatorTimestamp time) {
+        try {
+            return shard.drain(time);
+        } catch (RuntimeException e) {
+            throw new InvariantViolation("BROKEN", e.toString(), e);
+        }
+    }
+
+    @Override
+    public void close() {
+        run(shard::close);
+    }
+
+    private static void run(Runnable step) {
+        try {
+            step.run();
+        } catch (RuntimeException e) {
+            throw new InvariantViolation("BROKEN", e.toString(), e);
+        }
+    }
+}

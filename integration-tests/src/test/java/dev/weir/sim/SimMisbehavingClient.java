@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.group.core.GroupEffect;
+import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.transaction.core.TransactionEvent;
+import dev.weir.broker.transaction.core.TransactionResult;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.ProducerIdentity;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// Sends requests with identities that are not its own or do not exist yet. None may be accepted,
+/// and none may affect the application that holds the identity.
+final class SimMisbehavingClient implements SimulationEngine.Process {
+
+    /// A sequence number that no producer reaches, so that a batch with it is never stored.
+    private static final int UNREACHED_SEQUENCE = 1_000_000;
+
+    private final TransactionSimulation simulation;
+    private final SimulationEngine engine;
+
+    SimMisbehavingClient(TransactionSimulation simulation) {
+        this.simulation = simulation;
+        this.engine = simulation.engine();
+    }
+
+    @Override
+    public long runId() {
+        return 1;
+    }
+
+    @Override
+    public long pausedUntilMs() {
+        return 0;
+    }
+
+    @Override
+    public void run(Runnable task) {
+        task.run();
+    }
+
+    void start() {
+        if (simulation.net().isFaulty()) {
+            engine.schedule(1 + engine.nextInt(500), "misbehave", this::start);
+            var victim = simulation.anyOf(simulation.applications());
+            victim.identity().ifPresent(identity -> misbehave(victim.transactionalId(), identity));
+        }
+    }
+
+    private void misbehave(String transactionalId, ProducerIdentity identity) {
+        long producerId = identity.producerId();
+        var beyondLast =
+                new ProducerIdentity(
+                        producerId, (short) (simulation.plan().maxEpoch() + engine.pick(1, 2)));
+        var soon = new ProducerIdentity(producerId, (short) (identity.epoch() + engine.pick(1, 2)));
+        var unassigned = new ProducerIdentity(producerId + 500, identity.epoch());
+        var otherId = transactionalId.equals("b") ? "c" : "b";
+        switch (engine.nextInt(7)) {
+            case 0 -> produce(transactionalId, beyondLast, 0);
+            case 1 -> produce(transactionalId, soon, UNREACHED_SEQUENCE);
+            case 2 -> produce(transactionalId, unassigned, 0);
+            case 3 -> produce(otherId, identity, 0);
+            case 4 -> commitOffset(otherId, identity);
+            case 5 -> commit(otherId, identity);
+            default -> commit(transactionalId, beyondLast);
+        }
+    }
+
+    private void produce(String transactionalId, ProducerIdentity identity, int sequence) {
+        var connection =
+                new SimClientConnection(
+                        simulation, this, simulation.anyOf(simulation.dataPartitions()));
+        connection.call(
+                connection.produce(
+                        () ->
+                                SimTransaction.batch(
+                                        Optional.of(identity),
+                                        sequence,
+                                        SimTransaction.FORBIDDEN,
+                                        0,
+                                        List.of(0),
+                                        simulation.wallMs()),
+                        Acks.ALL,
+                        transactionalId),
+                outcome ->
+                        outcome.ifPresent(
+                                it ->
+                                        check(
+                                                it instanceof ProduceOutcome.Accepted,
+                                                transactionalId,
+                                                identity,
+                                                it)));
+    }
+
+    private void commitOffset(String transactionalId, ProducerIdentity identity) {
+        var offset =
+                new CommittedOffset(
+                        1, Integer.toString(SimTransaction.FORBIDDEN), simulation.wallMs());
+        var offsets =
+                new TreeMap<>(Map.of(new TopicIdPartition(TransactionSimulation.INPUT, 1), offset));
+        var connection =
+                new SimClientConnection(simulation, this, TransactionSimulation.GROUPS_PARTITION);
+        connection.call(
+                connection.submit(
+                        CommittedGroupOffsets.STANDALONE_GROUP,
+                        callId ->
+                                new GroupEvent.TransactionalCommit(
+                                        callId,
+                                        transactionalId,
+                                        identity,
+                                        SimTransactionWriter.NO_MEMBER,
+                                        offsets)),
+                response ->
+                        response.ifPresent(
+                                it ->
+                                        check(
+                                                it instanceof GroupEffect.OffsetCommitResponse,
+                                                transactionalId,
+                                                identity,
+                                                it)));
+    }
+
+    private void commit(String transactionalId, ProducerIdentity identity) {
+        var connection =
+                new SimClientConnection(simulation, this, simulation.shardOf(transactionalId));
+        connection.call(
+                connection.submit(
+                        number ->
+                                new TransactionEvent.End(
+                                        simulation.nextNumber(),
+                                        transactionalId,
+                                        identity,
+                                        true,
+                                        true,
+                                        number)),
+                result ->
+                        result.ifPresent(
+                                it ->
+                                        check(
+                                                it
+                                                                instanceof
+                                                                TransactionResult.Ended(
+                                                                        var isCommitted,
+                                                                        _)
+                                                        && isCommitted,
+                                                transactionalId,
+                                                identity,
+                                                it)));
+    }
+
+    private void check(
+            boolean isAccepted,
+            String transactionalId,
+            ProducerIdentity identity,
+            Object response) {
+        if (isAccepted) {
+            simulation
+                    .checker()
+                    .fail(
+                            "P",
+                            "a request of "
+                                    + transactionalId
+                                    + " with "
+                                    + identity
+                                    + " got "
+                                    + response);
+        }
+        simulation.counters().rejectedMisbehavior++;
+    }
+}

@@ -1,0 +1,465 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.broker.group.wire.GroupStateRecordCodec;
+import dev.weir.broker.transaction.core.DecisionCause;
+import dev.weir.broker.transaction.core.TransactionEffect;
+import dev.weir.broker.transaction.core.TransactionEvent;
+import dev.weir.broker.transaction.core.TransactionRecord;
+import dev.weir.broker.transaction.core.TransactionResult;
+import dev.weir.broker.transaction.core.TransactionState;
+import dev.weir.broker.transaction.wire.TransactionRecordCodec;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordReader;
+import dev.weir.replica.core.ProducerIdentity;
+
+import org.jspecify.annotations.Nullable;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// Checks the invariants of a [TransactionSimulation]. It takes no outcome from the coordinator's
+/// state: markers, committed offsets and responses to clients must agree with each other.
+///
+/// - X1: readers see every acknowledged batch and offset of a committed transaction.
+/// - X2: readers see nothing of an open or aborted transaction, on any replica.
+/// - X3: the last stable offset follows from the log and the high watermark, and never decreases.
+/// - X4: a client is told the outcome that took effect, and only a request commits a transaction.
+/// - X5: once a new instance has its identity, no commit of an earlier one succeeds.
+/// - X6: the members of a group commit the results of each input record exactly once.
+/// - X7: the open transactions of a log equal those of a replay from its start.
+/// - X8: a producer has one open transaction in a partition, and adds nothing to it after its end.
+/// - X9: compaction keeps the last committed record of each key.
+/// - S: after an initialization, no transaction that an earlier identity committed blocks readers.
+/// - K: only an id that is new or has expired gets epoch 0.
+/// - P: no write or end is accepted with an identity that its transactional id does not have.
+/// - H: an instance is fenced only by another one. After the faults, every transaction ends, every
+///   outcome is acknowledged, and every id can commit again.
+final class TransactionInvariantChecker {
+
+    private static final TransactionRecordCodec STATE_CODEC = new TransactionRecordCodec();
+    private static final GroupStateRecordCodec GROUP_CODEC = new GroupStateRecordCodec();
+
+    /// The observations about one transactional id.
+    private static final class IdHistory {
+
+        /// The last committed state; null if the id does not exist.
+        @Nullable TransactionState state;
+
+        /// The highest producer id that has expired.
+        long expiredProducerId = -1;
+
+        /// The highest identity in a response of a coordinator.
+        @Nullable ProducerIdentity assigned;
+
+        /// The highest identity that an application has received from an initialization.
+        @Nullable ProducerIdentity initialized;
+
+        /// The first identity of the newest instance that has received one.
+        @Nullable ProducerIdentity newestInstance;
+
+        /// The call id of the last request for a new instance that reached a node.
+        long lastNewInstanceCall;
+
+        /// The call id of the request that created each instance, by its first identity.
+        final Map<ProducerIdentity, Long> instanceCalls = new HashMap<>();
+    }
+
+    private final TransactionSimulation simulation;
+    private final TransactionCounters counters;
+    private final TransactionReplicaChecker replicas;
+    private final CommittedGroupOffsets offsets;
+    private final Map<TopicIdPartition, CommittedTransactionLog> logs = new HashMap<>();
+    private final Map<String, IdHistory> ids = new TreeMap<>();
+    private final List<SimTransaction> transactions = new ArrayList<>();
+    private int maxStateRecordBytes;
+    private @Nullable InvariantViolation violation;
+
+    TransactionInvariantChecker(TransactionSimulation simulation) {
+        this.simulation = simulation;
+        this.counters = simulation.counters();
+        this.replicas = new TransactionReplicaChecker(simulation, this);
+        this.offsets = new CommittedGroupOffsets(simulation);
+    }
+
+    TransactionReplicaChecker replicas() {
+        return replicas;
+    }
+
+    CommittedTransactionLog log(TopicIdPartition partition) {
+        return logs.computeIfAbsent(
+                partition, _ -> new CommittedTransactionLog(simulation, partition));
+    }
+
+    /// Returns the size of the largest value in `__transaction_state` so far.
+    int maxStateRecordBytes() {
+        return maxStateRecordBytes;
+    }
+
+    private IdHistory history(String transactionalId) {
+        return ids.computeIfAbsent(transactionalId, _ -> new IdHistory());
+    }
+
+    // ---- violations
+
+    @Nullable InvariantViolation violation() {
+        return violation;
+    }
+
+    /// Records a violation, which ends the run after the current event.
+    void fail(String invariant, String message) {
+        onUnexpectedException(this, new InvariantViolation(invariant, message));
+    }
+
+    void onUnexpectedException(Object source, Throwable failure) {
+        if (violation == null) {
+            violation =
+                    failure instanceof InvariantViolation known
+                            ? known
+                            : new InvariantViolation("BROKEN", source + ": " + failure, failure);
+        }
+    }
+
+    /// Runs a check in a callback of production code, which would swallow its exceptions.
+    void guard(Runnable check) {
+        try {
+            check.run();
+        } catch (RuntimeException | InvariantViolation e) {
+            onUnexpectedException("check", e);
+        }
+    }
+
+    // ---- outcomes
+
+    SimTransaction newTransaction(
+            String transactionalId,
+            ProducerIdentity identity,
+            ProducerIdentity instance,
+            boolean isLegacy) {
+        var transaction =
+                new SimTransaction(
+                        transactions.size() + 1, transactionalId, identity, instance, isLegacy);
+        transactions.add(transaction);
+        return transaction;
+    }
+
+    /// Returns the transaction whose number was found in a log.
+    SimTransaction transaction(int number) {
+        if (number == SimTransaction.FORBIDDEN) {
+            throw new InvariantViolation("P", "a write of the misbehaving client is stored");
+        }
+        return transactions.get(number - 1);
+    }
+
+    /// Called when a client receives the acknowledgement of a batch, and so may commit it.
+    void onBatchAcknowledged(SimTransaction transaction, int index) {
+        transaction.acknowledgedBatches.set(index);
+        if (!transaction.storedBatches.get(index)) {
+            throw new InvariantViolation(
+                    "X1",
+                    "batch "
+                            + index
+                            + " of "
+                            + transaction
+                            + " is acknowledged, but not replicated");
+        }
+    }
+
+    /// Called before a client sends a commit.
+    void onCommitRequested(SimTransaction transaction) {
+        var newest = history(transaction.transactionalId).newestInstance;
+        if (!transaction.isCommitRequested
+                && transaction.hasWrites
+                && newest != null
+                && newest.compareTo(transaction.instance) > 0) {
+            forbidCommit(
+                    transaction, "X5", "its commit was requested after a new instance had started");
+        }
+        transaction.isCommitRequested = true;
+    }
+
+    /// Called when a current leader reports a last stable offset at the start of a transaction.
+    void onReadersBlocked(
+            SimTransaction transaction, CommittedTransactionLog log, SimTransactionNode node) {
+        var initialized = history(transaction.transactionalId).initialized;
+        if (initialized != null
+                && initialized.compareTo(transaction.identity) > 0
+                && transaction.violationIfCommitted == null) {
+            forbidCommit(
+                    transaction,
+                    "S",
+                    "it blocked the readers of %s on %s at %d ms, after its id was initialized again"
+                            .formatted(log, node, simulation.engine().nowMs()));
+        }
+    }
+
+    private void forbidCommit(SimTransaction transaction, String invariant, String reason) {
+        transaction.violationIfCommitted =
+                new InvariantViolation(invariant, transaction + " is committed, but " + reason);
+        if (Boolean.TRUE.equals(transaction.isCommitted)) {
+            throw transaction.violationIfCommitted;
+        }
+    }
+
+    /// Called when a participant has durably ended a transaction.
+    void onOutcomeStored(SimTransaction transaction, boolean isCommitted, String evidence) {
+        onOutcome(transaction, isCommitted, evidence, isCommitted ? "X2" : "X1");
+    }
+
+    /// Called when a client learns the outcome of its transaction.
+    void onOutcomeReported(SimTransaction transaction, boolean isCommitted) {
+        // A legacy client cannot name an empty transaction, whose outcome does not matter.
+        if (transaction.hasWrites) {
+            onOutcome(transaction, isCommitted, "the response to its client", "X4");
+        }
+    }
+
+    private void onOutcome(
+            SimTransaction transaction, boolean isCommitted, String evidence, String invariant) {
+        var outcome = isCommitted ? " is committed" : " is aborted";
+        if (simulation.engine().isTracing()) {
+            simulation.engine().trace(transaction + outcome + " according to " + evidence);
+        }
+        if (transaction.isCommitted == null) {
+            transaction.isCommitted = isCommitted;
+            transaction.evidence = evidence;
+            counters.commits += isCommitted ? 1 : 0;
+            counters.aborts += isCommitted ? 0 : 1;
+            counters.legacyCommits += isCommitted && transaction.isLegacy ? 1 : 0;
+        }
+        if (transaction.isCommitted != isCommitted) {
+            throw new InvariantViolation(
+                    invariant,
+                    transaction
+                            + outcome
+                            + " according to "
+                            + evidence
+                            + ", but not according to "
+                            + transaction.evidence);
+        }
+        if (isCommitted && !transaction.isCommitRequested) {
+            throw new InvariantViolation(
+                    invariant,
+                    transaction + outcome + " without a request, according to " + evidence);
+        }
+        if (isCommitted && transaction.violationIfCommitted != null) {
+            throw transaction.violationIfCommitted;
+        }
+    }
+
+    // ---- identities
+
+    /// Called when a client's request reaches a node. Call ids increase in this order.
+    void onRequest(TransactionEvent.Request request) {
+        if (request instanceof TransactionEvent.Init init && init.previous().isEmpty()) {
+            history(init.transactionalId()).lastNewInstanceCall = init.callId();
+        }
+    }
+
+    /// Called when a coordinator responds, whether or not its client still waits.
+    void onResponse(
+            SimTransactionNode node, TransactionEvent.Request request, TransactionResult result) {
+        if (simulation.engine().isTracing()) {
+            simulation
+                    .engine()
+                    .trace(
+                            node
+                                    + " responds to call "
+                                    + request.callId()
+                                    + ": "
+                                    + simulation.describe(result));
+        }
+        if (!(request instanceof TransactionEvent.Init init
+                && result instanceof TransactionResult.Initialized(var identity))) {
+            return;
+        }
+        var history = history(init.transactionalId());
+        var before = history.assigned;
+        if (identity.epoch() == 0
+                && before != null
+                && before.producerId() > history.expiredProducerId) {
+            fail("K", init.transactionalId() + " gets " + identity + " after " + before);
+        }
+        history.assigned = max(before, identity);
+        if (init.previous().isEmpty()
+                && history.instanceCalls.put(identity, init.callId()) != null) {
+            fail("X5", "two instances of " + init.transactionalId() + " get " + identity);
+        }
+    }
+
+    /// Called when an application receives an identity from an initialization.
+    ///
+    /// @param instance the first identity of its instance
+    void onInitialized(
+            String transactionalId, ProducerIdentity instance, ProducerIdentity identity) {
+        var history = history(transactionalId);
+        history.initialized = max(history.initialized, identity);
+        history.newestInstance = max(history.newestInstance, instance);
+    }
+
+    /// Called when an application gives up because its identity is not valid.
+    void onFenced(
+            String transactionalId,
+            @Nullable ProducerIdentity instance,
+            @Nullable ProducerIdentity identity,
+            TransactionResult result) {
+        counters.fencedInstances++;
+        var history = history(transactionalId);
+        if (instance == null || identity == null) {
+            throw new InvariantViolation(
+                    "H", "a new instance of " + transactionalId + " gets " + result);
+        }
+        var state = history.state;
+        boolean isReplaced = history.lastNewInstanceCall > history.instanceCalls.get(instance);
+        // The coordinator remembers only two producer ids.
+        boolean isForgotten =
+                state == null
+                        || (identity.producerId() != state.identity().producerId()
+                                && identity.producerId() != state.previousProducerId());
+        if (!isReplaced && !isForgotten) {
+            throw new InvariantViolation(
+                    "H",
+                    "the only instance of "
+                            + transactionalId
+                            + " gets "
+                            + result
+                            + " with "
+                            + identity);
+        }
+    }
+
+    void onDecided(TransactionEffect.Decided decided) {
+        if (simulation.engine().isTracing()) {
+            simulation.engine().trace(simulation.describe(decided));
+        }
+        counters.unrequestedAborts += decided.cause() == DecisionCause.TIMED_OUT ? 1 : 0;
+    }
+
+    private static ProducerIdentity max(@Nullable ProducerIdentity a, ProducerIdentity b) {
+        return a == null || a.compareTo(b) < 0 ? b : a;
+    }
+
+    // ---- logs
+
+    /// Called for each batch of each partition when it is committed, in order.
+    void onCommitted(TopicIdPartition partition, RecordBatch batch) {
+        simulation.engine().mix(batch.crc());
+        if (simulation.dataPartitions().contains(partition)) {
+            log(partition).append(batch);
+            return;
+        }
+        try (var records = RecordReader.open(batch)) {
+            while (records.hasNext()) {
+                var record = records.next();
+                var key = Objects.requireNonNull(record.key());
+                var value = record.value();
+                if (partition.equals(TransactionSimulation.GROUPS_PARTITION)) {
+                    offsets.append(GROUP_CODEC.decode(key, value).record());
+                } else {
+                    maxStateRecordBytes =
+                            Math.max(maxStateRecordBytes, value == null ? 0 : value.remaining());
+                    onStateRecord(STATE_CODEC.decode(key, value).record());
+                }
+            }
+        } catch (IOException e) {
+            throw new InvariantViolation("BROKEN", e.toString(), e);
+        }
+    }
+
+    private void onStateRecord(TransactionRecord record) {
+        if (!(record.key() instanceof TransactionRecord.StateKey(var transactionalId))) {
+            return;
+        }
+        var history = history(transactionalId);
+        var before = history.state;
+        var state = record instanceof TransactionRecord.StateSaved(var saved) ? saved : null;
+        history.state = state;
+        if (before == null) {
+            return;
+        }
+        boolean hasNewProducerId =
+                state != null && state.identity().producerId() != before.identity().producerId();
+        // A tombstone is not written if the id is created again before the next append.
+        if (state == null || (hasNewProducerId && state.previousProducerId() < 0)) {
+            counters.expiredIds++;
+            history.expiredProducerId = before.identity().producerId();
+            if (simulation.wallMs() - before.lastUsedMs() < simulation.plan().idExpirationMs()) {
+                throw new InvariantViolation(
+                        "K", transactionalId + " is deleted before it has expired");
+            }
+            return;
+        }
+        counters.producerIdChanges += hasNewProducerId ? 1 : 0;
+        var legacy = SimTransactionalProducer.Protocol.LEGACY.name();
+        counters.protocolChanges +=
+                before.instance().client().equals(legacy)
+                                != state.instance().client().equals(legacy)
+                        ? 1
+                        : 0;
+    }
+
+    // ---- the end of a run
+
+    /// Returns something that has yet to finish, if there is anything.
+    Optional<String> findUnfinishedWork() {
+        for (var application : simulation.applications()) {
+            if (application.isBusy()) {
+                return Optional.of(application + " cannot finish its transaction");
+            }
+        }
+        for (var partition : simulation.partitions()) {
+            var work = replicas.findUnfinishedWork(partition);
+            if (work.isPresent()) {
+                return work;
+            }
+        }
+        return offsets.anyPending()
+                .map(it -> it + " has a pending offset")
+                .or(this::findUnfinishedId);
+    }
+
+    private Optional<String> findUnfinishedId() {
+        var futures =
+                simulation.nodes().stream().map(SimTransactionNode::transactionalIds).toList();
+        simulation.runUntil(simulation.engine().nowMs());
+        for (var future : futures) {
+            var snapshots = future.getNow(Optional.empty());
+            if (snapshots.isEmpty()) {
+                return Optional.of("a coordinator is not loaded");
+            }
+            for (var snapshot : snapshots.get()) {
+                if (snapshot.state().phase() == TransactionState.Phase.LEGACY_OPEN
+                        || !snapshot.unacknowledged().isEmpty()) {
+                    return Optional.of(
+                            "the coordinator has not finished " + simulation.describe(snapshot));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /// Checks that the participants have all writes of the committed transactions.
+    void checkFinalState() {
+        for (var transaction : transactions) {
+            boolean isComplete =
+                    transaction.storedBatches.equals(transaction.acknowledgedBatches)
+                            && transaction.isOffsetAcknowledged == transaction.hasOffsetEnded;
+            if (Boolean.TRUE.equals(transaction.isCommitted) && !isComplete) {
+                throw new InvariantViolation(
+                        "X1",
+                        "%s is committed, but a write is missing: batches %s are acknowledged, %s are stored"
+                                .formatted(
+                                        transaction,
+                                        transaction.acknowledgedBatches,
+                                        transaction.storedBatches));
+            }
+        }
+    }
+}
