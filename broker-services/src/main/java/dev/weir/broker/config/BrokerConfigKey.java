@@ -496,7 +496,8 @@ public record BrokerConfigKey<T>(
                     "ms",
                     "604800000",
                     "How long the transaction coordinator keeps a transactional id that is not"
-                        + " used. Its producer must then initialize it again. Use the same value on"
+                        + " used. Its producer must then initialize it again. A coordinator that is"
+                        + " short of memory keeps it for at most an hour. Use the same value on"
                         + " every node.");
     public static final BrokerConfigKey<Integer> MESSAGE_MAX_BYTES =
             optional(

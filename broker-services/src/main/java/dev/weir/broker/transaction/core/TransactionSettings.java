@@ -19,6 +19,11 @@ public record TransactionSettings(long idExpirationMs, short maxEpoch, long maxS
     public static final int MAX_PARTICIPANTS = 10_000;
 
     private static final long GENERATED_ID_EXPIRATION_MS = 10 * 60_000;
+
+    /// The expiration in a shard that uses half of its memory. Applications such as Flink take a
+    /// new id for each transaction, and would otherwise lock out all new ids for days.
+    static final long LOW_MEMORY_EXPIRATION_MS = 60 * 60_000;
+
     private static final long MAX_EXPIRY_SCAN_INTERVAL_MS = 60_000;
 
     /// Returns the interval at which a shard needs a tick to find expired ids.
@@ -26,9 +31,14 @@ public record TransactionSettings(long idExpirationMs, short maxEpoch, long maxS
         return Math.min(MAX_EXPIRY_SCAN_INTERVAL_MS, idExpirationMs);
     }
 
-    long expirationMsOf(String transactionalId) {
+    /// @param usedBytes the estimated heap usage of the shard
+    long expirationMsOf(String transactionalId, long usedBytes) {
+        long expirationMs =
+                usedBytes >= maxShardBytes / 2
+                        ? Math.min(LOW_MEMORY_EXPIRATION_MS, idExpirationMs)
+                        : idExpirationMs;
         return TransactionalIds.groupOf(transactionalId).isPresent()
-                ? Math.min(GENERATED_ID_EXPIRATION_MS, idExpirationMs)
-                : idExpirationMs;
+                ? Math.min(GENERATED_ID_EXPIRATION_MS, expirationMs)
+                : expirationMs;
     }
 }

@@ -466,7 +466,8 @@ final class TransactionalIdCoordinator {
     boolean deleteIfExpired() {
         long expirationMs =
                 Math.max(
-                        context.settings().expirationMsOf(state.transactionalId()),
+                        context.settings()
+                                .expirationMsOf(state.transactionalId(), context.usedBytes()),
                         state.instance().timeoutMs());
         boolean isInUse =
                 !state.outcomes().isEmpty() || !waitingInits.isEmpty() || !waitingAdds.isEmpty();
