@@ -80,7 +80,9 @@ final class AclOptions {
     @Option(
             names = "--transactional-id",
             paramLabel = "ID",
-            description = "A transactional id for --operation.")
+            description =
+                    "Running transactions with this id. With --operation, those operations on the"
+                            + " id instead.")
     private List<String> transactionalIds = List.of();
 
     @Option(names = "--cluster", description = "The cluster, for --operation.")
@@ -172,8 +174,8 @@ final class AclOptions {
     }
 
     private List<AclBinding> withImpliedOperations() {
-        if (isCluster || !topics.isEmpty() || !transactionalIds.isEmpty()) {
-            throw invalid("--topic, --transactional-id and --cluster need --operation");
+        if (isCluster || !topics.isEmpty()) {
+            throw invalid("--topic and --cluster need --operation");
         }
         var acls = new ArrayList<AclBinding>();
         add(
@@ -187,6 +189,11 @@ final class AclOptions {
                 writeTopics,
                 AclOperation.ACL_OPERATION_WRITE);
         add(acls, AclResourceType.ACL_RESOURCE_TYPE_GROUP, groups, AclOperation.ACL_OPERATION_READ);
+        add(
+                acls,
+                AclResourceType.ACL_RESOURCE_TYPE_TRANSACTIONAL_ID,
+                transactionalIds,
+                AclOperation.ACL_OPERATION_WRITE);
         return acls;
     }
 

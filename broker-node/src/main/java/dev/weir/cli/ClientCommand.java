@@ -225,6 +225,7 @@ abstract class ClientCommand implements Callable<Integer> {
                             ": 'weir user list' lists the users that have a password";
                     case "USER_EXISTS" -> ": 'weir user set-password' changes the password";
                     case "UNKNOWN_GROUP" -> ": 'weir group list' lists the groups";
+                    case "UNKNOWN_TRANSACTIONAL_ID" -> ": 'weir transaction list' lists the ids";
                     case "GROUP_NOT_EMPTY" -> ": 'weir group describe' lists the members";
                     case "DELETION_NOT_CONFIRMED" ->
                             ": use --dry-run and --yes of 'weir topic alter' or 'weir cluster"

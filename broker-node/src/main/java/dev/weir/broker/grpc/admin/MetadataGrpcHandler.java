@@ -59,6 +59,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
                     "replica-assignment",
                     "structured-records",
                     "time-travel",
+                    "transactions",
                     "watch");
 
     private final MetadataReadService metadata;
