@@ -38,18 +38,24 @@ public final class TestTransactionalProducer {
             RequestContext.ofConnection(
                     Principal.ANONYMOUS, "grpc", null, RequestContext.Source.CLIENT);
 
+    /// Longer than any test, so that no transaction ends by a timeout.
+    public static final int TIMEOUT_MS = 600_000;
+
     private final TransactionService service;
+    private final RequestContext caller;
     private final Channel channel;
     private final String id;
     private final Map<String, Integer> sequences = new HashMap<>();
     private ProducerIdentity identity;
 
     /// Initializes the transactional id.
-    public TestTransactionalProducer(BrokerNode node, Channel channel, String id, int timeoutMs) {
+    public TestTransactionalProducer(
+            BrokerNode node, Channel channel, String id, RequestContext caller) {
+        this.caller = caller;
         this.service = node.transactions();
         this.channel = channel;
         this.id = id;
-        identity = service.init(id, timeoutMs, Optional.empty(), CALLER).join();
+        identity = service.init(id, TIMEOUT_MS, Optional.empty(), caller).join();
     }
 
     /// Returns a node's transaction service.
@@ -72,6 +78,10 @@ public final class TestTransactionalProducer {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
             }
         }
+    }
+
+    public String id() {
+        return id;
     }
 
     public ProducerIdentity identity() {
@@ -110,7 +120,7 @@ public final class TestTransactionalProducer {
 
     /// Requests the end of the current transaction, and returns whether it was committed.
     public boolean end(boolean isCommit) {
-        var ended = service.end(id, identity, isCommit, CALLER).join();
+        var ended = service.end(id, identity, isCommit, caller).join();
         identity = ended.next();
         sequences.clear();
         return ended.isCommitted();

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import static dev.weir.broker.TestTransactionalProducer.CALLER;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.BrokerNode;
 import dev.weir.broker.BrokerStartException;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.TestTransactionalProducer;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ClusterImage;
@@ -130,6 +133,13 @@ class UpgradeCommandTest {
                     run(node, "acl grant alice --read orders"), "FEATURE_LEVEL_TOO_LOW", "level 4");
             assertThat(run(node, "acl list --output json").succeeded()).contains("[]");
 
+            var transactions = TestTransactionalProducer.serviceOf(node.node());
+            assertThatThrownBy(transactions.findCoordinator("early", CALLER)::join)
+                    .hasMessageContaining("feature level 5");
+            assertThatThrownBy(transactions.init("early", 1_000, Optional.empty(), CALLER)::join)
+                    .hasMessageContaining("feature level 5");
+            assertRefused(run(node, "topic describe __transaction_state"), "on first use");
+
             run(node, "cluster remove-broker 2").succeeded();
             assertRefused(
                     run(node, "cluster upgrade --finalize"),
@@ -140,7 +150,11 @@ class UpgradeCommandTest {
 
             assertThat(run(node, "cluster upgrade --finalize --yes").succeeded())
                     .contains("raised from 1 to " + MAX_LEVEL);
-            run(node, "acl grant alice --read orders").succeeded();
+            run(node, "acl grant alice --read orders --transactional-id billing*").succeeded();
+            assertThat(run(node, "acl list").succeeded())
+                    .containsPattern("(?i)write.*billing|billing.*write");
+            assertThat(transactions.init("early", 1_000, Optional.empty(), CALLER).join().epoch())
+                    .isZero();
             assertThat(run(node, "cluster upgrade --finalize").succeeded())
                     .contains("already " + MAX_LEVEL);
             assertThat(run(node, "cluster upgrade").succeeded())

@@ -67,6 +67,28 @@ class AccessControlTest {
                 .doesNotContain("secret");
     }
 
+    @Test
+    void generatedTransactionalIdIsAuthorizedByItsGroup() {
+        for (var id : List.of("billing-3", "__group/a/b/suffix", "__group/no-suffix")) {
+            var _ =
+                    catchThrowableOfType(
+                            ApiException.class,
+                            () ->
+                                    access.requireTransactionalId(
+                                            TestCallers.ANONYMOUS, Operation.WRITE, id));
+        }
+        assertThat(access.mayDescribeTransactionalId(TestCallers.ANONYMOUS, "__group/g/suffix"))
+                .isFalse();
+
+        assertThat(checkedActions)
+                .containsExactly(
+                        new Action(Operation.WRITE, new Resource.TransactionalId("billing-3")),
+                        new Action(Operation.READ, new Resource.Group("a/b")),
+                        new Action(
+                                Operation.WRITE, new Resource.TransactionalId("__group/no-suffix")),
+                        new Action(Operation.DESCRIBE, new Resource.Group("g")));
+    }
+
     private ApiError errorFor(ClusterImage image, UUID id) {
         return catchThrowableOfType(
                         ApiException.class,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction;
 
+import static dev.weir.broker.TestTransactionalProducer.CALLER;
 import static dev.weir.broker.TestTransactionalProducer.eventually;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,9 +9,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.ListTransactionsRequest;
 import dev.weir.api.v1.ReadRequest;
+import dev.weir.api.v1.TransactionDescription;
+import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.TestTransactionalProducer;
 import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.coordinator.CoordinatorTopic;
+import dev.weir.cli.CliRunResult;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -20,26 +28,33 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Tests transactions whose producer, coordinator and participants are on different nodes.
 @Tag("long")
 @Timeout(120)
 class TransactionClusterTest {
 
-    private static final int TIMEOUT_MS = 120_000;
-
     @TempDir private static Path directory;
+    private static WeirClient client;
     private static ThreeNodeCluster cluster;
 
     @BeforeAll
     static void start() {
         cluster = ThreeNodeCluster.start(directory, Map.of());
+        client = WeirClient.connect("127.0.0.1:" + cluster.node(1).port());
     }
 
     @AfterAll
     static void stop() {
+        client.close();
         cluster.close();
     }
 
@@ -63,26 +78,176 @@ class TransactionClusterTest {
         }
     }
 
+    @Test
+    void listPagesThroughTheIdsOfAllCoordinators() {
+        var ids = IntStream.range(10, 40).mapToObj(n -> "paged-" + n).toList();
+        var service = TestTransactionalProducer.serviceOf(cluster.node(2));
+        ids.stream()
+                .map(id -> service.init(id, 1_000, Optional.empty(), CALLER))
+                .toList()
+                .forEach(CompletableFuture::join);
+
+        var listed = new ArrayList<TransactionDescription>();
+        var request = ListTransactionsRequest.newBuilder().setPageSize(7);
+        do {
+            var page =
+                    TransactionServiceGrpc.newBlockingStub(cluster.channel(3))
+                            .listTransactions(request.build());
+            assertThat(page.getTransactionsCount()).isBetween(1, 7);
+            listed.addAll(page.getTransactionsList());
+            request.setPageToken(page.getNextPageToken());
+        } while (!request.getPageToken().isEmpty());
+
+        listed.removeIf(each -> !each.getTransactionalId().startsWith("paged-"));
+        assertThat(listed).extracting(TransactionDescription::getTransactionalId).isEqualTo(ids);
+        assertThat(listed).extracting(TransactionDescription::getCoordinator).contains(1, 2, 3);
+    }
+
+    @Test
+    void openTransactionsSurviveReassignmentAndDecommissionOfCoordinatorAndParticipant() {
+        cluster.createTopic("moved", 2);
+        var committing = producer(1, "committing");
+        var aborting = producer(1, "aborting");
+        committing.write("moved", 0, "before");
+        aborting.write("moved", 0, "aborted");
+        cluster.startObserver(4, directory.resolve("observer"));
+
+        // Each leader is demoted and loses its replica in one reassignment (KAFKA-9235).
+        var partitions =
+                List.of(new TopicPartition("moved", 0), shardOf("committing"), shardOf("aborting"));
+        var targets = new HashMap<TopicPartition, List<Integer>>();
+        for (var partition : partitions) {
+            int leader = leaderOf(partition);
+            targets.put(
+                    partition, Stream.of(4, 1, 2, 3).filter(nodeId -> nodeId != leader).toList());
+        }
+        var _ = client.admin().reassignments().reassign(targets, false);
+        awaitReassignments();
+        committing.write("moved", 0, "reassigned");
+        committing.write("moved", 1, "reassigned");
+        assertThat(aborting.end(false)).isFalse();
+        aborting.write("moved", 1, "aborted");
+
+        assertThat(client.admin().listTransactions())
+                .extracting(TransactionDescription::getTransactionalId)
+                .containsOnlyOnce("committing", "aborting");
+        CliRunResult.of("cluster decommission 4 --bootstrap 127.0.0.1:" + cluster.node(1).port())
+                .succeeded();
+        cluster.stop(4);
+        assertThat(committing.end(true)).isTrue();
+        assertThat(aborting.end(false)).isFalse();
+
+        awaitCommitted("moved", 0, "before", "reassigned");
+        awaitCommitted("moved", 1, "reassigned");
+    }
+
+    @Test
+    void stoppedNodeLosesTheTransactionsOfItsStreamsButNotThoseThatItCoordinates() {
+        cluster.createTopic("restarted", 3);
+        var owned = producer(3, idAt(2, "owned"));
+        var coordinated = producer(1, idAt(3, "coordinated"));
+        for (int partition = 0; partition < 3; partition++) {
+            owned.write("restarted", partition, "aborted");
+            coordinated.write("restarted", partition, "first");
+        }
+
+        cluster.stop(3);
+        try {
+            assertThat(coordinated.end(true)).isTrue();
+            for (int partition = 0; partition < 3; partition++) {
+                awaitCommitted("restarted", partition, "first");
+            }
+        } finally {
+            cluster.start(3);
+        }
+
+        // The streams of messages to and from the restarted node are opened again.
+        eventually(
+                () -> {
+                    var _ =
+                            CliRunResult.of(
+                                    "cluster elect-leaders --bootstrap 127.0.0.1:"
+                                            + cluster.node(1).port());
+                    assertThat(client.admin().describeTopic("restarted").partitions())
+                            .anyMatch(each -> each.leader().orElse(-1) == 3);
+                    assertThat(leaderOf(shardOf(coordinated.id()))).isEqualTo(3);
+                });
+        for (int partition = 0; partition < 3; partition++) {
+            coordinated.write("restarted", partition, "second");
+        }
+        assertThat(coordinated.end(true)).isTrue();
+        for (int partition = 0; partition < 3; partition++) {
+            awaitCommitted("restarted", partition, "first", "second");
+        }
+    }
+
+    /// Returns an id whose partition of the coordinator's topic prefers this node as its leader.
+    private static String idAt(int nodeId, String prefix) {
+        var _ =
+                TestTransactionalProducer.serviceOf(cluster.node(1))
+                        .findCoordinator(prefix, CALLER)
+                        .join();
+        var partitions =
+                client.admin()
+                        .describeTopic(TransactionCoordinator.STATE_TOPIC.name())
+                        .partitions();
+        return IntStream.range(0, 1_000)
+                .mapToObj(n -> prefix + n)
+                .filter(
+                        id ->
+                                partitions.get(shardOf(id).partition()).replicas().getFirst()
+                                        == nodeId)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static TopicPartition shardOf(String id) {
+        var topic = TransactionCoordinator.STATE_TOPIC;
+        return new TopicPartition(
+                topic.name(), CoordinatorTopic.partitionOf(id, topic.partitionCount()));
+    }
+
+    private static int leaderOf(TopicPartition partition) {
+        return client.admin()
+                .describeTopic(partition.topic())
+                .partitions()
+                .get(partition.partition())
+                .leader()
+                .orElse(-1);
+    }
+
+    private static void awaitReassignments() {
+        eventually(
+                () ->
+                        assertThat(client.admin().reassignments().list().getReassignmentsList())
+                                .isEmpty());
+        cluster.awaitMetadataSync();
+    }
+
     private static TestTransactionalProducer producer(int nodeId, String id) {
         return new TestTransactionalProducer(
-                cluster.node(nodeId), cluster.channel(nodeId), id, TIMEOUT_MS);
+                cluster.node(nodeId), cluster.channel(nodeId), id, CALLER);
     }
 
     /// Waits until the partition has no open transaction and exactly these committed values.
     private static void awaitCommitted(String topic, int partition, String... values) {
+        eventually(() -> assertThat(readStable(topic, partition)).containsExactly(values));
+    }
+
+    private static List<String> readStable(String topic, int partition) {
+        var values = new ArrayList<String>();
         var request = ReadRequest.newBuilder().setPartition(partition);
         request.getTopicBuilder().setName(topic);
         request.getStartBuilder().setOffset(0);
-        eventually(
-                () -> {
-                    var response =
-                            FetchServiceGrpc.newBlockingStub(cluster.channel(1))
-                                    .read(request.build());
-                    assertThat(response.getLastStableOffset())
-                            .isEqualTo(response.getHighWatermark());
-                    assertThat(response.getRecordsList())
-                            .extracting(record -> record.getValue().toString(UTF_8))
-                            .containsExactly(values);
-                });
+        while (true) {
+            var response =
+                    FetchServiceGrpc.newBlockingStub(cluster.channel(1)).read(request.build());
+            assertThat(response.getLastStableOffset()).isEqualTo(response.getHighWatermark());
+            response.getRecordsList().forEach(each -> values.add(each.getValue().toString(UTF_8)));
+            if (response.getNextOffset() >= response.getHighWatermark()) {
+                return values;
+            }
+            request.getStartBuilder().setOffset(response.getNextOffset());
+        }
     }
 }

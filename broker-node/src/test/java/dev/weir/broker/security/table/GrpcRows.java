@@ -19,6 +19,7 @@ import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.SecurityServiceGrpc;
+import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.net.TopicRefs;
 
 import io.grpc.MethodDescriptor;
@@ -48,6 +49,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                         produce(),
                         reassignment(),
                         security(),
+                        transactionAdmin(),
                         internal())
                 .flatMap(List::stream)
                 .toList();
@@ -280,6 +282,20 @@ record GrpcRows(SecretTopicCluster cluster) {
                 request(SecurityServiceGrpc.getListQuotasMethod(), ""));
     }
 
+    private List<Row> transactionAdmin() {
+        var committed = "transactional_id: '" + cluster.committedTransactionalId + "'";
+        var unused = "transactional_id: '" + cluster.unusedTransactionalId + "'";
+        return rows(
+                request(
+                                ProduceServiceGrpc.getAppendMethod(),
+                                "topic {ref} partition: 0 record_batch: 'x' " + unused)
+                        .with(ROUTED),
+                request(TransactionServiceGrpc.getListTransactionsMethod(), "").with(ROUTED),
+                request(TransactionServiceGrpc.getDescribeTransactionMethod(), committed)
+                        .with(LISTS_TOPICS, ROUTED),
+                request(TransactionServiceGrpc.getAbortTransactionMethod(), unused).with(ROUTED));
+    }
+
     private static List<Row> internal() {
         return Stream.of(
                         "ControllerService/Submit",
@@ -300,6 +316,12 @@ record GrpcRows(SecretTopicCluster cluster) {
                         "NodeStorageService/EstimateDeletion",
                         "NodeStorageService/DeleteOrphanedPartitions",
                         "TransactionalOffsetService/CommitInTransaction",
+                        "TransactionCoordinatorService/SendMessages",
+                        "TransactionCoordinatorService/Init",
+                        "TransactionCoordinatorService/End",
+                        "TransactionCoordinatorService/Abort",
+                        "TransactionCoordinatorService/Describe",
+                        "TransactionCoordinatorService/List",
                         "NodeUsageService/ReadUsage")
                 .map(
                         name ->

@@ -48,6 +48,9 @@ final class Requirements {
                 grpc("ProduceService/Produce", "WRITE topic")
                         .note("Checked for every request on the stream. " + KEEP_OFFSETS),
                 grpc("ProduceService/Append", "WRITE topic").note(KEEP_OFFSETS),
+                grpc("ProduceService/Append", "WRITE topic", "WRITE transactional_id")
+                        .variant("in a transaction", "transactional_id")
+                        .note("The same applies to `Produce`."),
                 grpc("ProduceService/InitProducer", "IDEMPOTENT_WRITE cluster or WRITE topic")
                         .note(ANY_TOPIC),
                 grpc("FetchService/Fetch", "READ topic")
@@ -65,7 +68,12 @@ final class Requirements {
                         .note("A request for all partitions shows only topics with `DESCRIBE`."),
                 grpc("GroupService/ListGroups").note(VISIBLE_GROUPS),
                 grpc("GroupService/DescribeGroup", "DESCRIBE group").note(VISIBLE_TOPICS),
-                grpc("GroupService/DeleteGroup", "DELETE group"));
+                grpc("GroupService/DeleteGroup", "DELETE group"),
+                grpc("TransactionService/ListTransactions")
+                        .note("Lists only transactional ids with `DESCRIBE`."),
+                grpc("TransactionService/DescribeTransaction", "DESCRIBE transactional_id")
+                        .note(VISIBLE_TOPICS),
+                grpc("TransactionService/AbortTransaction", "WRITE transactional_id"));
     }
 
     private static List<Requirement> grpcStatus() {

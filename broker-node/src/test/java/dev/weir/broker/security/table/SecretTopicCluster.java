@@ -22,12 +22,15 @@ import dev.weir.api.v1.ReassignPartitionsRequest;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.TestTransactionalProducer;
 import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.security.AclAuthorizer;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestAcls;
+import dev.weir.broker.transaction.TransactionDetails;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.metadata.security.Acl;
 
@@ -55,10 +58,12 @@ import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /// Three nodes whose authorizers deny one user every topic whose name starts with `secret`, and
 /// record each caller that they see.
@@ -101,6 +106,12 @@ final class SecretTopicCluster implements AutoCloseable {
     /// Has a member that uses Kafka's classic protocol.
     final String classicGroup;
 
+    /// Has committed a transaction in both topics, and is coordinated by node 1.
+    final String committedTransactionalId;
+
+    /// Has never been used, and is coordinated by node 1.
+    final String unusedTransactionalId;
+
     /// The metadata offset after the set-up.
     final long metadataOffset;
 
@@ -115,7 +126,7 @@ final class SecretTopicCluster implements AutoCloseable {
         nodes = ThreeNodeCluster.format(directory, id -> id == 3 ? gateway : Map.of(), "127.0.0.1");
         nodes.useSecurity(SecretTopicCluster::authenticate, this::authorizer);
         nodes.startAll();
-        kafka = new RawKafkaClient(nodes.node(1).port(), ADMIN_HOST);
+
         openId = createTopic(OPEN);
         secretId = createTopic(SECRET);
         var _ = createTopic("secret-deleted");
@@ -124,12 +135,17 @@ final class SecretTopicCluster implements AutoCloseable {
         var _ = createTopic("secret-unreplicated", List.of(1));
         append(OPEN, "text");
         append(SECRET, SECRET_TEXT.repeat(50_000));
+        // Only now, because a node closes a connection that stays silent after it opens.
+        kafka = new RawKafkaClient(nodes.node(1).port(), ADMIN_HOST);
         idleGroup = newGroup();
         activeGroup = newGroup();
         classicGroup = newGroup();
         commitOffsets();
         joinActiveGroup();
         joinClassicGroup();
+        committedTransactionalId = transactionalIdAtNode1();
+        unusedTransactionalId = transactionalIdAtNode1();
+        initTransactionalIds();
         startEndlessReassignment();
         var _ = createTopic("last-topic");
         metadataOffset =
@@ -217,6 +233,30 @@ final class SecretTopicCluster implements AutoCloseable {
         for (int i = 0; i < 5; i++) {
             var _ = ProduceServiceGrpc.newBlockingStub(nodes.channel(1)).append(request.build());
         }
+    }
+
+    private String transactionalIdAtNode1() {
+        var service = TestTransactionalProducer.serviceOf(nodes.node(1));
+        return Stream.generate(this::newName)
+                .filter(id -> service.findCoordinator(id, RequestContext.ofNode(1)).join() == 1)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void initTransactionalIds() {
+        var node = RequestContext.ofNode(1);
+        var service = TestTransactionalProducer.serviceOf(nodes.node(1));
+        var _ = service.init(unusedTransactionalId, 60_000, Optional.empty(), node).join();
+        var producer =
+                new TestTransactionalProducer(
+                        nodes.node(1), nodes.channel(1), committedTransactionalId, node);
+        producer.write(OPEN, 0, "text");
+        producer.write(SECRET, 0, SECRET_TEXT);
+        var _ = producer.end(true);
+        TestTransactionalProducer.eventually(
+                () ->
+                        assertThat(service.describe(committedTransactionalId, node).join().state())
+                                .isEqualTo(TransactionDetails.State.COMMITTED));
     }
 
     private void commitOffsets() {

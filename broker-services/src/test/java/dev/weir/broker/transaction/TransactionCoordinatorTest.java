@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.transaction;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.coordinator.NodeCoordinatorEnvironment;
+import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.broker.problem.NodeProblemRegistry;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.transaction.core.TransactionEvent;
+import dev.weir.broker.transaction.core.TransactionSettings;
+import dev.weir.broker.transaction.core.TransactionShard;
+import dev.weir.broker.transaction.core.TransactionStatistics;
+import dev.weir.metadata.image.ClusterImage;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/// Tests the coordinator of a cluster without transactions, and the health findings.
+class TransactionCoordinatorTest {
+
+    private final NodeProblemRegistry problems = new NodeProblemRegistry();
+
+    @Test
+    void noThreadIsCreatedBeforeTheTopicExists() {
+        Supplier<NodeCoordinatorEnvironment> forbidden =
+                () -> {
+                    throw new AssertionError("the thread was created");
+                };
+        var settings = new TransactionSettings(1_000, TransactionSettings.MAX_EPOCH, 1_000);
+        try (var metrics = new NodeMetrics();
+                var coordinator =
+                        new TransactionCoordinator(
+                                1,
+                                () -> ClusterImage.EMPTY,
+                                forbidden,
+                                settings,
+                                _ -> {},
+                                new TransactionMonitor(metrics, problems))) {
+            coordinator.onSnapshot(ClusterImage.EMPTY);
+
+            assertThat(coordinator.submit(0, callId -> new TransactionEvent.Describe(callId, "id")))
+                    .isCompletedWithValue(Optional.empty());
+            assertThat(coordinator.readAll(TransactionShard::snapshots))
+                    .isCompletedWithValue(Optional.of(List.of()));
+        }
+    }
+
+    @Test
+    void findingsLastAsLongAsTheirCause() {
+        try (var metrics = new NodeMetrics()) {
+            var monitor = new TransactionMonitor(metrics, problems);
+            var openSinceZero =
+                    TransactionStatistics.EMPTY.plus(
+                            new TransactionStatistics(5, 1, 0, 0, 100, true));
+
+            monitor.onStatistics(openSinceZero, TransactionMonitor.LONG_OPEN_MS - 1);
+            assertThat(problems.current())
+                    .extracting(NodeProblem::code)
+                    .containsExactly(HealthCode.TRANSACTIONAL_IDS_AT_LIMIT);
+            assertThat(metrics.scrape())
+                    .contains(
+                            "weir_transaction_coordinated_ids 5.0",
+                            "weir_transaction_open_transactions 1.0");
+
+            monitor.onStatistics(openSinceZero, TransactionMonitor.LONG_OPEN_MS);
+            assertThat(problems.current())
+                    .extracting(NodeProblem::code)
+                    .contains(HealthCode.TRANSACTION_LONG_OPEN);
+
+            monitor.onStatistics(TransactionStatistics.EMPTY, TransactionMonitor.LONG_OPEN_MS);
+            assertThat(problems.current()).isEmpty();
+        }
+    }
+}
