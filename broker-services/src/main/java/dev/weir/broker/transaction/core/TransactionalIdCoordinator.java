@@ -187,6 +187,11 @@ final class TransactionalIdCoordinator {
         } else if (state.phase() == Phase.EPOCH_PER_TRANSACTION) {
             // Participants register themselves in this protocol.
             context.respondProven(add.callId(), new TransactionResult.Done());
+        } else if (state.phase() == Phase.LEGACY_IDLE && add.connection() != connection) {
+            // A delayed request would open a transaction without a client. Its abort would then be
+            // reported to a retry of the last commit.
+            connection = add.connection();
+            context.respond(add.callId(), new TransactionResult.Retry());
         } else if (state.outcomes().isEmpty()) {
             addParticipants(add);
         } else if (waitingAdds.size() < MAX_WAITING_REQUESTS) {

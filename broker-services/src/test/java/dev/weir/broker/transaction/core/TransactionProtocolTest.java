@@ -319,6 +319,23 @@ class TransactionProtocolTest {
     }
 
     @Test
+    void delayedLegacyAddDoesNotTurnARetriedCommitIntoAnAbort() {
+        var identity = cluster.init();
+        // The request on connection 1 is delayed, so the client repeats it on connection 2.
+        cluster.add(identity, 2, first);
+        first.produce(identity, "a");
+        cluster.endLegacy(identity, 2, true);
+
+        cluster.add(identity, 1, first);
+        cluster.advance(2 * TransactionProtocolFixture.TIMEOUT_MS);
+
+        assertThat(cluster.endLegacy(identity, 3, true))
+                .isEqualTo(new TransactionResult.Ended(true, identity));
+        assertThat(cluster.add(identity, 3, first)).isInstanceOf(TransactionResult.Retry.class);
+        assertThat(cluster.add(identity, 3, first)).isInstanceOf(TransactionResult.Done.class);
+    }
+
+    @Test
     void newLeaderIgnoresLateOutcomeOfEarlierLegacyTransaction() {
         var identity = cluster.init();
         cluster.add(identity, 1, first);
