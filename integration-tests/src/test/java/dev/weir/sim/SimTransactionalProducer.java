@@ -115,24 +115,13 @@ final class SimTransactionalProducer {
 
     private void init() {
         needsInit = false;
-        var previous = identity();
-        var owner =
-                Optional.of(simulation.presumedLeader(simulation.shardOf(transactionalId)))
-                        .filter(_ -> protocol == Protocol.STREAM)
-                        .map(SimTransactionNode::incarnation);
-
         call(
-                _ ->
-                        new TransactionEvent.Init(
-                                simulation.nextNumber(),
-                                transactionalId,
-                                timeoutMs,
-                                previous,
-                                owner,
-                                protocol.name()),
+                initRequest(),
                 result -> {
                     if (result instanceof TransactionResult.Initialized(var assigned)) {
-                        firstIdentity = previous.isEmpty() ? assigned : firstIdentity;
+                        // Epoch 0 means that the id had expired.
+                        boolean isNew = firstIdentity == null || assigned.epoch() == 0;
+                        firstIdentity = isNew ? assigned : firstIdentity;
                         setIdentity(assigned);
                         checker.onInitialized(
                                 transactionalId, Objects.requireNonNull(firstIdentity), assigned);
@@ -141,6 +130,22 @@ final class SimTransactionalProducer {
                         onFenced(result);
                     }
                 });
+    }
+
+    private LongFunction<TransactionEvent.Request> initRequest() {
+        var previous = identity();
+        var owner =
+                Optional.of(simulation.presumedLeader(simulation.shardOf(transactionalId)))
+                        .filter(_ -> protocol == Protocol.STREAM)
+                        .map(SimTransactionNode::incarnation);
+        return _ ->
+                new TransactionEvent.Init(
+                        simulation.nextNumber(),
+                        transactionalId,
+                        timeoutMs,
+                        previous,
+                        owner,
+                        protocol.name());
     }
 
     private void setIdentity(ProducerIdentity next) {
@@ -288,7 +293,13 @@ final class SimTransactionalProducer {
 
     private void onFenced(TransactionResult result) {
         checker.onFenced(transactionalId, firstIdentity, identity, result);
-        application.exit();
+        if (simulation.isFaulty(300)) {
+            // Some clients cannot tell this from an epoch that they have missed, and ask for a new
+            // one.
+            call(initRequest(), _ -> application.exit());
+        } else {
+            application.exit();
+        }
     }
 
     /// Repeats a request to the coordinator until its result is final.

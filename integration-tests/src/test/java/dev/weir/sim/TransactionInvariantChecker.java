@@ -19,10 +19,12 @@ import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /// Checks the invariants of a [TransactionSimulation]. It takes no outcome from the coordinator's
@@ -79,6 +81,10 @@ final class TransactionInvariantChecker {
     private final Map<TopicIdPartition, CommittedTransactionLog> logs = new HashMap<>();
     private final Map<String, IdHistory> ids = new TreeMap<>();
     private final List<SimTransaction> transactions = new ArrayList<>();
+
+    /// The ids of the calls in which a fenced instance has tried to initialize again.
+    private final Set<Long> fencedCalls = new HashSet<>();
+
     private int maxStateRecordBytes;
     private @Nullable InvariantViolation violation;
 
@@ -258,8 +264,14 @@ final class TransactionInvariantChecker {
 
     /// Called when a client's request reaches a node. Call ids increase in this order.
     void onRequest(TransactionEvent.Request request) {
-        if (request instanceof TransactionEvent.Init init && init.previous().isEmpty()) {
-            history(init.transactionalId()).lastNewInstanceCall = init.callId();
+        if (request instanceof TransactionEvent.Init init) {
+            var history = history(init.transactionalId());
+            var newest = history.newestInstance;
+            if (init.previous().isEmpty()) {
+                history.lastNewInstanceCall = init.callId();
+            } else if (newest != null && init.previous().get().compareTo(newest) < 0) {
+                fencedCalls.add(init.callId());
+            }
         }
     }
 
@@ -288,8 +300,11 @@ final class TransactionInvariantChecker {
             fail("K", init.transactionalId() + " gets " + identity + " after " + before);
         }
         history.assigned = max(before, identity);
-        if (init.previous().isEmpty()
-                && history.instanceCalls.put(identity, init.callId()) != null) {
+        boolean isNewInstance = init.previous().isEmpty() || identity.epoch() == 0;
+        if (!isNewInstance && fencedCalls.contains(init.callId())) {
+            fail("X5", "a fenced instance of " + init.transactionalId() + " gets " + identity);
+        }
+        if (isNewInstance && history.instanceCalls.put(identity, init.callId()) != null) {
             fail("X5", "two instances of " + init.transactionalId() + " get " + identity);
         }
     }
