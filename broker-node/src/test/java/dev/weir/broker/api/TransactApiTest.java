@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 
+import dev.weir.api.v1.AlterQuotasRequest;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.api.v1.ConsumeStart;
@@ -16,8 +17,11 @@ import dev.weir.api.v1.GroupPartition;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.Output;
 import dev.weir.api.v1.ProducerIdentity;
+import dev.weir.api.v1.QuotaAlteration;
+import dev.weir.api.v1.QuotaEntity;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.ReadResponse;
+import dev.weir.api.v1.SecurityServiceGrpc;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.Subscription;
 import dev.weir.api.v1.TransactRequest;
@@ -229,11 +233,47 @@ class TransactApiTest {
         }
         assertThat(rejection(transact(channel, start("")).error()).reason())
                 .isEqualTo(ErrorReason.INVALID_REQUEST);
+        assertThat(rejection(transact(channel, start("x".repeat(100_000))).error()).reason())
+                .isEqualTo(ErrorReason.INVALID_REQUEST);
         for (int timeoutMs : List.of(-1, Integer.MAX_VALUE)) {
             var stream = transact(channel, start("bad").setTimeoutMs(timeoutMs));
             assertThat(rejection(stream.error()).reason())
                     .isEqualTo(ErrorReason.INVALID_TRANSACTION_TIMEOUT);
         }
+    }
+
+    @Test
+    void streamIsNotReadWhileItsClientExceedsTheQuota() {
+        createTopics("quota");
+        var security = SecurityServiceGrpc.newBlockingStub(cluster.channel(1));
+        var change =
+                QuotaAlteration.newBuilder()
+                        .setEntity(QuotaEntity.newBuilder().setDefaultUser(true));
+        var stream = transact(cluster.channel(1), start("quota"));
+        var _ = stream.next();
+        var _ =
+                security.alterQuotas(
+                        AlterQuotasRequest.newBuilder()
+                                .addChanges(change.clone().putSet("producer_byte_rate", 2_000))
+                                .build());
+        try {
+            List.of(write("quota", "x".repeat(50_000)), COMMIT).forEach(stream::send);
+            awaitStored("quota", 1);
+
+            IntStream.range(0, PARTITIONS)
+                    .forEach(
+                            partition ->
+                                    assertThat(read("quota", partition, 0, 100).getRecordsList())
+                                            .isEmpty());
+            assertThat(stream.waiting()).isZero();
+        } finally {
+            var _ =
+                    security.alterQuotas(
+                            AlterQuotasRequest.newBuilder()
+                                    .addChanges(change.addRemove("producer_byte_rate"))
+                                    .build());
+        }
+        assertCommitted(stream.next());
     }
 
     @Test
@@ -326,6 +366,32 @@ class TransactApiTest {
         }
         second.end();
         assertThat(committedValues("sink")).containsExactlyInAnyOrderElementsOf(numbers(0, 30));
+    }
+
+    /// Waits for the revocation timeout of 45 seconds.
+    @Test
+    @Tag("manual")
+    void lateResultForAReassignedPartitionIsNotWritten() throws InterruptedException {
+        createTopics("late", "late-out");
+        append("late", numbers(0, 30));
+        var start = consumeStart("late", "late").build();
+        var slow = new TestConsumeStream(cluster.channel(1), start);
+        var outputs = new Output[PARTITIONS];
+        for (int i = 0; i < PARTITIONS; i++) {
+            outputs[i] = copy((ConsumeResponse) slow.next(), "late-out");
+        }
+        var other = new TestConsumeStream(cluster.channel(2), start);
+        var moved = (ConsumeResponse) other.received.poll(90, TimeUnit.SECONDS);
+        other.result(1, copy(moved, "late-out"));
+
+        slow.result(PARTITIONS, outputs);
+
+        assertThat(slow.next()).isEqualTo(ErrorReason.TRANSACTION_ABORTED);
+        for (int id = 2; id <= PARTITIONS; id++) {
+            other.result(id, copy((ConsumeResponse) other.next(), "late-out"));
+        }
+        other.end();
+        assertThat(committedValues("late-out")).containsExactlyInAnyOrderElementsOf(numbers(0, 30));
     }
 
     @Test

@@ -5,6 +5,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.group.GroupOffsetService.OffsetToSet;
 import dev.weir.broker.limits.ParsedRequestLimits;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.transaction.TransactionErrors;
 import dev.weir.record.Compression;
 import dev.weir.replica.core.ProducerIdentity;
 
@@ -26,12 +27,25 @@ public sealed interface SessionRequest {
         return 0;
     }
 
+    /// Estimates the heap of a write or offset without its records and metadata. The topic's name
+    /// has not been validated yet.
+    private static long partBytes(RequestedTopic topic) {
+        long nameBytes = topic instanceof RequestedTopic.ByName(var name) ? 2L * name.length() : 0;
+        return 4L * ParsedRequestLimits.PART_BYTES + nameBytes;
+    }
+
     /// Obtains the identity of the first transaction, and fences earlier instances.
     ///
     /// @param timeoutMs 0 for the default
     /// @param previous the latest identity of this instance, if it has had one
     record Start(String transactionalId, int timeoutMs, Optional<ProducerIdentity> previous)
-            implements SessionRequest {}
+            implements SessionRequest {
+
+        /// @throws ApiException `INVALID_REQUEST` if the id is empty or too long
+        public Start {
+            TransactionErrors.requireId(transactionalId);
+        }
+    }
 
     /// Starts again between two transactions, in case the id has expired. The caller must be the
     /// only user of the id.
@@ -55,7 +69,7 @@ public sealed interface SessionRequest {
 
         @Override
         public long memoryBytes() {
-            return records.stream().mapToLong(OutputRecord::memoryBytes).sum();
+            return partBytes(topic) + records.stream().mapToLong(OutputRecord::memoryBytes).sum();
         }
     }
 
@@ -65,13 +79,13 @@ public sealed interface SessionRequest {
     record Offsets(String group, String memberId, long memberEpoch, List<OffsetToSet> offsets)
             implements SessionRequest {
 
-        private static final int PARTS = 4;
-
         @Override
         public long memoryBytes() {
-            long bytes = (1L + offsets.size()) * PARTS * ParsedRequestLimits.PART_BYTES;
+            long bytes = ParsedRequestLimits.PART_BYTES + 2L * (group.length() + memberId.length());
             for (var each : offsets) {
-                bytes += 2L * each.offset().metadata().length();
+                bytes +=
+                        partBytes(each.partition().topic())
+                                + 2L * each.offset().metadata().length();
             }
             return bytes;
         }
@@ -90,5 +104,11 @@ public sealed interface SessionRequest {
     /// Asks for the outcome of a commit that was sent to an earlier session. Valid only before
     /// [Start].
     record RepeatCommit(String transactionalId, ProducerIdentity producer)
-            implements SessionRequest {}
+            implements SessionRequest {
+
+        /// @throws ApiException `INVALID_REQUEST` if the id is empty or too long
+        public RepeatCommit {
+            TransactionErrors.requireId(transactionalId);
+        }
+    }
 }

@@ -65,6 +65,16 @@ class TransactionSessionTest implements TransactionSession.Listener {
     }
 
     @Test
+    void commitWaitsForOffsetsThatAreSlowerThanItsWrites() {
+        start();
+        send(offsets("g"), write(0, "a"), COMMIT);
+
+        backend.complete("append e0 p0 s0 n1");
+
+        assertThat(backend.pending()).containsExactly("offsets e0 g");
+    }
+
+    @Test
     void writesBehindABatchAreCombinedUpToTheTopicsLimit() {
         start();
         var large = "x".repeat(2 * ScriptedBackend.MAX_BATCH_BYTES);
@@ -248,6 +258,13 @@ class TransactionSessionTest implements TransactionSession.Listener {
         assertThat(isReady).isFalse();
         backend.initialized("init", 0);
         assertThat(isReady).isTrue();
+    }
+
+    @Test
+    void waitingRequestsWithoutRecordsAlsoCountAsMemory() {
+        send(START, write("x".repeat(ScriptedBackend.STREAM_LIMIT_BYTES), 0));
+
+        assertThat(isReady).isFalse();
     }
 
     @Test

@@ -370,14 +370,14 @@ class AuthorizationTableTest {
     }
 
     /// Returns a response without the values that it may repeat from the request, and without the
-    /// free disk space.
+    /// free disk space and producer epochs.
     private static String normalize(Response response, Subject subject) {
         var text =
                 response.text().replace(subject.topic(), "TOPIC").replace(subject.group(), "GROUP");
         for (var id : idTexts(subject.topicId())) {
             text = text.replace(id, "ID");
         }
-        return text.replaceAll("usableBytes=\\d+", "");
+        return text.replaceAll("usableBytes=\\d+|\\s*producer_epoch: \\d+", "");
     }
 
     private static String abbreviate(String text) {

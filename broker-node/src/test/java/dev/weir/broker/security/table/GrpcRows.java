@@ -45,6 +45,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                         explain(),
                         fetch(),
                         group(),
+                        transact(),
                         metadata(),
                         produce(),
                         reassignment(),
@@ -155,6 +156,25 @@ record GrpcRows(SecretTopicCluster cluster) {
                                 "topic {ref} position { latest: true }")
                         .with(ROUTED),
                 request(FetchServiceGrpc.getSearchMethod(), "topic {ref}").with(ROUTED));
+    }
+
+    private List<Row> transact() {
+        var start = "start { transactional_id: 'transact' } | ";
+        return rows(
+                request(
+                                TransactionServiceGrpc.getTransactMethod(),
+                                start
+                                        + "write { topic {ref} records { records { value: 'x' } } }"
+                                        + " | commit {}")
+                        .with(ROUTED)
+                        .until("ended"),
+                request(
+                                TransactionServiceGrpc.getTransactMethod(),
+                                start
+                                        + "offsets { group: '{group}' offsets { topic {ref} offset:"
+                                        + " 2 } } | commit {}")
+                        .with(ROUTED)
+                        .until("ended"));
     }
 
     private List<Row> group() {

@@ -58,7 +58,8 @@ final class Requirements {
                 grpc("FetchService/Read", "READ topic"),
                 grpc("FetchService/Search", "READ topic"),
                 grpc("FetchService/ListOffsets", "DESCRIBE topic"),
-                grpc("GroupService/Consume", "READ group", "READ topic").note(PATTERN),
+                grpc("GroupService/Consume", "READ group", "READ topic")
+                        .note(PATTERN + " The outputs of a result need `WRITE` on their topics."),
                 grpc("GroupService/Join", "READ group", "READ topic").note(PATTERN),
                 grpc("GroupService/CommitOffsets", "READ group", "READ topic")
                         .variant("setting offsets", "offsets {"),
@@ -66,6 +67,14 @@ final class Requirements {
                         .variant("removing offsets", "removed {"),
                 grpc("GroupService/FetchOffsets", "DESCRIBE group", "DESCRIBE topic")
                         .note("A request for all partitions shows only topics with `DESCRIBE`."),
+                grpc("TransactionService/Transact", "WRITE transactional_id", "WRITE topic")
+                        .variant("writing records", "write {"),
+                grpc(
+                                "TransactionService/Transact",
+                                "WRITE transactional_id",
+                                "READ group",
+                                "READ topic")
+                        .variant("committing offsets", "offsets {"),
                 grpc("GroupService/ListGroups").note(VISIBLE_GROUPS),
                 grpc("GroupService/DescribeGroup", "DESCRIBE group").note(VISIBLE_TOPICS),
                 grpc("GroupService/DeleteGroup", "DELETE group"),
