@@ -28,8 +28,9 @@ import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -93,7 +94,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
 
     private final Throttle throttle;
     private final ConsumeBatchBuffer buffered;
-    private final ArrayDeque<Delivery> unprocessed = new ArrayDeque<>();
+    private final List<Delivery> unprocessed = new ArrayList<>();
     private final Map<TopicPartition, Long> uncommitted = new HashMap<>();
     private CompletableFuture<Void> commit = CompletableFuture.completedFuture(null);
     private final ConsumeResults results;
@@ -347,8 +348,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     private void deliver(ConsumeBatchBuffer.DeliveryChunk next) {
         var partition = next.partition();
         if (next.records().isEmpty()) {
-            // There is nothing to send. Commit this offset together with the previous delivery.
-            unprocessed.add(new Delivery(lastDeliveryId, partition, next.nextOffset()));
+            skipTo(partition, next.nextOffset());
             return;
         }
         long deliveryId = lastDeliveryId + 1;
@@ -363,6 +363,19 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
                         .build();
         throttle.charge(delivery.getSerializedSize());
         call.onNext(delivery);
+    }
+
+    /// Commits past offsets that have nothing to deliver, such as markers and aborted records:
+    /// together with the partition's last unprocessed delivery, or else at once. They do not count
+    /// towards `max_deliveries`.
+    private void skipTo(TopicPartition partition, long nextOffset) {
+        for (int i = unprocessed.size() - 1; i >= 0; i--) {
+            if (unprocessed.get(i).partition().equals(partition)) {
+                unprocessed.set(i, new Delivery(unprocessed.get(i).id(), partition, nextOffset));
+                return;
+            }
+        }
+        uncommitted.put(partition, nextOffset);
     }
 
     private void countSkips(Consumer member) {
@@ -403,10 +416,8 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     /// flight.
     private void commitProcessed(Consumer member) {
         long processedId = lastProcessedId.get();
-        for (var next = unprocessed.peek();
-                next != null && next.id() <= processedId;
-                next = unprocessed.peek()) {
-            unprocessed.remove();
+        while (!unprocessed.isEmpty() && unprocessed.getFirst().id() <= processedId) {
+            var next = unprocessed.removeFirst();
             uncommitted.put(next.partition(), next.nextOffset());
         }
         collectedId = processedId;
