@@ -3,21 +3,29 @@ package dev.weir.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.AssignedPartition;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.DeleteGroupRequest;
+import dev.weir.api.v1.DescribeGroupRequest;
 import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.api.v1.TransactRequest;
+import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.TestTransactionalProducer;
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.broker.net.PeerClient;
 
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +47,37 @@ class GroupApiErrorsTest {
     @AfterAll
     static void stop() {
         node.close();
+    }
+
+    @Test
+    @Tag("long")
+    void groupIsNotDeletedWhileATransactionHasOffsetsForIt() throws Exception {
+        var transaction = TransactionServiceGrpc.newBlockingV2Stub(node.channel()).transact();
+        var request = TransactRequest.newBuilder();
+        request.getStartBuilder().setTransactionalId("pending");
+        transaction.write(request.build());
+        request.getOffsetsBuilder()
+                .setGroup("pending")
+                .addOffsetsBuilder()
+                .getTopicBuilder()
+                .setName("t");
+        transaction.write(request.build());
+        var groups = GroupServiceGrpc.newBlockingStub(node.channel());
+        var describe = DescribeGroupRequest.newBuilder().setGroup("pending").build();
+        TestTransactionalProducer.eventually(
+                () -> assertThat(groups.describeGroup(describe).getPartitionsCount()).isOne());
+
+        var failure =
+                catchThrowable(
+                        () ->
+                                groups.deleteGroup(
+                                        DeleteGroupRequest.newBuilder()
+                                                .setGroup("pending")
+                                                .build()));
+
+        assertThat(((ApiException) PeerClient.failure(0, failure, true)).error().reason())
+                .isEqualTo(ErrorReason.UNSTABLE_OFFSET_COMMIT);
+        transaction.halfClose();
     }
 
     @Test

@@ -518,6 +518,7 @@ class GroupTransactionsTest {
         producer.send(GROUP, 0, NO_MEMBER, Map.of(T0, 5L, T1, 5L));
 
         groups.deleteTopic("t");
+        assertThat(groups.snapshot().pendingOffsets()).hasSize(2);
         producer.commit();
 
         assertThat(groups.shard.groups()).isEmpty();
