@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerRecord;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicPartition;
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
 
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -49,6 +53,39 @@ class ConsoleActionsIT {
                                         ProducerRecord.ofUtf8(topic, "record " + i)
                                                 .withPartition(partition))
                         .toList());
+    }
+
+    @Test
+    void recordsAndGroupPagesNameTheOpenTransaction() throws Exception {
+        console.createTopic("held", 1);
+        fill("held", 0, 1);
+        var _ =
+                console.client()
+                        .admin()
+                        .resetOffsets(
+                                "waiting",
+                                List.of(new TopicPartition("held", 0)),
+                                StartPosition.LATEST,
+                                false);
+        var settings =
+                Map.<String, Object>of(
+                        "bootstrap.servers",
+                        console.cluster().bootstrap(),
+                        "transactional.id",
+                        "slow-job");
+        try (var producer =
+                new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>("held", "open"))
+                    .get();
+
+            for (var address : List.of("topic?name=held&tab=records", "group?name=waiting")) {
+                console.load(address);
+                page.awaitText("wait at offset 1 for the transaction of \"slow-job\"");
+            }
+            producer.abortTransaction();
+        }
     }
 
     @Test

@@ -49,7 +49,11 @@ class ConsumeTransactionsIT {
                             node.withBootstrap(
                                     "consume", "behind", "--from-beginning", "--until-end"));
 
-            assertThat(consume.errorReader(UTF_8).readLine())
+            var notices = consume.errorReader(UTF_8).lines();
+            assertThat(
+                            notices.filter(line -> line.contains("transaction"))
+                                    .findFirst()
+                                    .orElseThrow())
                     .contains("waiting: behind-0: ", "at offset 0 for the transaction of \"slow\"");
             slow.abortTransaction();
 
