@@ -59,7 +59,7 @@ final class TransactionalIdCoordinator {
     private long connection = NO_CONNECTION;
 
     private long resendAtMs = NEVER;
-    private long legacyTimeoutAtMs = NEVER;
+    private long timeoutAtMs = NEVER;
     private long idleWriteAtMs = NEVER;
 
     private TransactionalIdCoordinator(
@@ -123,7 +123,7 @@ final class TransactionalIdCoordinator {
     }
 
     long deadlineMs() {
-        long deadlineMs = Math.min(resendAtMs, Math.min(legacyTimeoutAtMs, idleWriteAtMs));
+        long deadlineMs = Math.min(resendAtMs, Math.min(timeoutAtMs, idleWriteAtMs));
         if (!waitingInits.isEmpty()) {
             deadlineMs = Math.min(deadlineMs, waitingInits.getFirst().deadlineMs());
         }
@@ -230,7 +230,7 @@ final class TransactionalIdCoordinator {
 
     private void startLegacyTimeout() {
         openSinceMs = OptionalLong.of(state.lastUsedMs());
-        legacyTimeoutAtMs = nowMs() + state.instance().timeoutMs();
+        timeoutAtMs = nowMs() + state.instance().timeoutMs();
     }
 
     private void onEnd(TransactionEvent.End end) {
@@ -359,13 +359,17 @@ final class TransactionalIdCoordinator {
         }
         long sinceMs = context.time().wallMs() - query.openMs();
         openSinceMs = OptionalLong.of(Math.min(sinceMs, openSinceMs.orElse(sinceMs)));
+        int timeoutMs = state.instance().timeoutMs();
+        if (!state.phase().isLegacy()) {
+            // No participant keeps the timeout if the write is refused or its topic is deleted.
+            timeoutAtMs = nowMs() + timeoutMs;
+        }
         var legacySequence =
                 state.phase().isLegacy()
                         ? OptionalLong.of(state.decisionCount() + 1)
                         : OptionalLong.empty();
         var grant =
-                new TransactionMessage.Grant(
-                        state.transactionalId(), state.instance().timeoutMs(), legacySequence);
+                new TransactionMessage.Grant(state.transactionalId(), timeoutMs, legacySequence);
         context.emit(
                 new TransactionEffect.Send(new TransactionMessage.QueryResponse(query, grant)));
         scheduleResend();
@@ -436,7 +440,7 @@ final class TransactionalIdCoordinator {
     // ---- timeouts
 
     void tick() {
-        if (legacyTimeoutAtMs <= nowMs()) {
+        if (timeoutAtMs <= nowMs()) {
             abort(DecisionCause.TIMED_OUT);
         }
         if (resendAtMs <= nowMs()) {
@@ -475,7 +479,7 @@ final class TransactionalIdCoordinator {
                                 .expirationMsOf(state.transactionalId(), context.usedBytes()),
                         state.instance().timeoutMs());
         boolean isInUse =
-                !state.outcomes().isEmpty() || !waitingInits.isEmpty() || !waitingAdds.isEmpty();
+                openSinceMs.isPresent() || !state.outcomes().isEmpty() || !waitingInits.isEmpty() || !waitingAdds.isEmpty();
         if (isInUse || context.time().wallMs() - state.lastUsedMs() < expirationMs) {
             return false;
         }
@@ -522,7 +526,7 @@ final class TransactionalIdCoordinator {
 
     private void saveDecision(TransactionState decided) {
         openSinceMs = OptionalLong.empty();
-        legacyTimeoutAtMs = NEVER;
+        timeoutAtMs = NEVER;
         save(decided.withOutcomes(decided.outcomesAfter(participants.minAcknowledgedSequence())));
         sendOutcomes();
     }

@@ -147,6 +147,30 @@ class TransactionProtocolTest {
     }
 
     @Test
+    void transactionThatNoParticipantHoldsStillTimesOut() {
+        first.produce(cluster.init(), "a");
+        cluster.deleteTopic();
+
+        cluster.advance(TIMEOUT_MS - 100);
+        assertThat(cluster.snapshot().openSinceMs()).isPresent();
+        cluster.advance(100);
+
+        assertThat(cluster.snapshot().openSinceMs()).isEmpty();
+    }
+
+    @Test
+    void idDoesNotExpireWhileItsTransactionIsOpen() {
+        var identity = cluster.init();
+        cluster.advance(EXPIRATION_MS - TIMEOUT_MS / 4);
+        first.produce(identity, "a");
+
+        cluster.advance(TIMEOUT_MS / 2);
+        cluster.end(identity, true);
+
+        assertThat(first.entries).containsExactly("a", "commit");
+    }
+
+    @Test
     void writeWithFutureEpochOrForeignIdIsRejectedWithoutAffectingTheTransaction() {
         var identity = cluster.init();
         first.produce(identity, "a");
