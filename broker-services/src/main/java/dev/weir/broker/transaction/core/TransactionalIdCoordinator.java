@@ -270,7 +270,10 @@ final class TransactionalIdCoordinator {
         boolean isAborted = state.phase() == Phase.LEGACY_ABORTED;
         if (!isOpen && (!isAborted || end.isCommit())) {
             // An empty transaction, a retry, or a commit that comes too late.
-            boolean isCommitted = end.isCommit() && !isAborted;
+            boolean mayReportCommit =
+                    state.phase() == Phase.UNUSED
+                            || state.lastEnd().filter(LastEnd::isCommitted).isPresent();
+            boolean isCommitted = end.isCommit() && mayReportCommit;
             context.respondProven(
                     end.callId(), new TransactionResult.Ended(isCommitted, state.identity()));
         } else if (end.connection() != connection) {

@@ -395,6 +395,24 @@ class TransactionProtocolTest {
     }
 
     @Test
+    void legacyCommitAfterAnAbortIsNotReportedAsCommitted() {
+        var identity = cluster.init();
+        var aborted = new TransactionResult.Ended(false, identity);
+        cluster.add(identity, 1, first);
+        first.produce(identity, "a");
+        cluster.endLegacy(identity, 1, false);
+        assertThat(cluster.endLegacy(identity, 1, true)).isEqualTo(aborted);
+
+        cluster.add(identity, 1, first);
+        first.produce(identity, "b");
+        cluster.advance(TIMEOUT_MS);
+        cluster.endLegacy(identity, 1, false);
+
+        assertThat(cluster.endLegacy(identity, 1, true)).isEqualTo(aborted);
+        assertThat(first.entries).containsExactly("a", "abort", "b", "abort");
+    }
+
+    @Test
     void legacyInstanceDoesNotInheritTheGrantOfItsPredecessor() {
         var old = cluster.init();
         first.produce(old, "a");
