@@ -14,6 +14,10 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     /// Further acknowledgements are dropped. The coordinator repeats their outcomes.
     private static final int MAX_PENDING_ACKNOWLEDGEMENTS = 10_000;
 
+    /// The time for which messages are dropped after a rejected append. On a full disk, the query,
+    /// its response and the marker would otherwise repeat as fast as the coordinator can flush.
+    private static final long APPEND_BACKOFF_MS = 100;
+
     private record AcknowledgementKey(long producerId, long sequence) {}
 
     private record PendingAcknowledgement(
@@ -31,6 +35,8 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
 
     /// The end of the markers of the transactions that were found in the log.
     private long recoveryEndOffset;
+
+    private long backoffEndMs = Long.MIN_VALUE;
 
     PartitionTransactions(ReplicaContext context, ProduceProcessor produceProcessor) {
         this.context = context;
@@ -53,6 +59,13 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
         isRecovering = participant.isRecovering();
     }
 
+    /// Fails the waiting batches, and discards the state that the lost writes have created.
+    void onAppendRejected(ProduceOutcome rejection) {
+        rejectWaiting(rejection);
+        recover();
+        backoffEndMs = context.nowMs() + APPEND_BACKOFF_MS;
+    }
+
     void onProduce(ReplicaEvent.Produce produce) {
         var batch = produce.batch();
         var identity = new ProducerIdentity(batch.producerId(), batch.producerEpoch());
@@ -60,6 +73,9 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     }
 
     void onMessage(TransactionMessage.ToParticipant message) {
+        if (context.nowMs() < backoffEndMs) {
+            return;
+        }
         participant.onMessage(message, context.nowMs());
         isRecovering = isRecovering && participant.isRecovering();
     }

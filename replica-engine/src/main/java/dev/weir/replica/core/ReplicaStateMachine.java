@@ -424,8 +424,7 @@ public final class ReplicaStateMachine {
         produceProcessor.onAppendRejected(rejection);
         epochState.onAppendRejected();
         if (transactions != null) {
-            transactions.rejectWaiting(rejection);
-            transactions.recover();
+            transactions.onAppendRejected(rejection);
         }
         // Complete batches of the rejected append may be in the file. Until a flush persists the
         // log end offset, recovery after a process crash would treat them as accepted.

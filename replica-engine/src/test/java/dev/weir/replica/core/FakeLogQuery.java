@@ -21,6 +21,8 @@ final class FakeLogQuery implements ReplicaLogView {
     /// The first offset of an open transaction.
     long firstOpenOffset = Long.MAX_VALUE;
 
+    List<OpenTransaction> openTransactions = List.of();
+
     LeaderEpochHistory epochs = LeaderEpochHistory.empty();
 
     FakeLogQuery(RecoveredLogState log, ProducerStates producers) {
@@ -44,7 +46,7 @@ final class FakeLogQuery implements ReplicaLogView {
 
     @Override
     public List<OpenTransaction> openTransactions() {
-        return List.of();
+        return openTransactions;
     }
 
     @Override
