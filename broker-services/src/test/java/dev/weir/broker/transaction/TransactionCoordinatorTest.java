@@ -4,23 +4,33 @@ package dev.weir.broker.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.coordinator.NodeCoordinatorEnvironment;
+import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.transaction.core.TransactionEvent;
+import dev.weir.broker.transaction.core.TransactionResult;
 import dev.weir.broker.transaction.core.TransactionSettings;
 import dev.weir.broker.transaction.core.TransactionShard;
 import dev.weir.broker.transaction.core.TransactionStatistics;
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.TopicCreated;
+import dev.weir.replica.storage.PartitionRegistry;
 
 import org.junit.jupiter.api.Test;
 
+import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
-/// Tests the coordinator of a cluster without transactions, and the health findings.
+/// Tests when the coordinator starts, its limit on calls, and the health findings.
 class TransactionCoordinatorTest {
 
     private final NodeProblemRegistry problems = new NodeProblemRegistry();
@@ -48,6 +58,59 @@ class TransactionCoordinatorTest {
             assertThat(coordinator.readAll(TransactionShard::snapshots))
                     .isCompletedWithValue(Optional.of(List.of()));
         }
+    }
+
+    @Test
+    void shardRefusesCallsAboveItsLimitUntilTheEarlierOnesComplete() {
+        var image =
+                ClusterImage.EMPTY.with(
+                        List.of(
+                                new TopicCreated(
+                                        new UUID(7, 7),
+                                        TopicNameValidator.TRANSACTION_STATE_TOPIC)));
+        var environment =
+                new NodeCoordinatorEnvironment(
+                        "test",
+                        returning(MetadataSource.class, image),
+                        returning(PartitionRegistry.class, Optional.empty()),
+                        () -> true);
+        var settings = new TransactionSettings(1_000, TransactionSettings.MAX_EPOCH, 1_000);
+        LongFunction<TransactionEvent> request = id -> new TransactionEvent.Describe(id, "id");
+        var resumed = new CompletableFuture<Void>();
+        environment.execute(resumed::join);
+        try (var metrics = new NodeMetrics();
+                var coordinator =
+                        new TransactionCoordinator(
+                                1,
+                                () -> image,
+                                () -> environment,
+                                settings,
+                                _ -> {},
+                                new TransactionMonitor(metrics, problems))) {
+            var waiting =
+                    Stream.generate(() -> coordinator.submit(0, request))
+                            .limit(TransactionCoordinator.MAX_CALLS_PER_SHARD)
+                            .toList();
+
+            assertThat(coordinator.submit(0, request))
+                    .isCompletedWithValue(
+                            Optional.of(new TransactionResult.Overloaded("waiting requests")));
+            assertThat(coordinator.submit(1, request)).isNotDone();
+            assertThat(waiting).noneMatch(CompletableFuture::isDone);
+
+            resumed.complete(null);
+            waiting.forEach(CompletableFuture::join);
+            assertThat(coordinator.submit(0, request).join()).as("not the coordinator").isEmpty();
+        } finally {
+            resumed.complete(null);
+        }
+    }
+
+    /// Returns a stub whose methods all return `value`.
+    private static <T> T returning(Class<T> type, Object value) {
+        return type.cast(
+                Proxy.newProxyInstance(
+                        type.getClassLoader(), new Class<?>[] {type}, (_, _, _) -> value));
     }
 
     @Test
