@@ -76,8 +76,7 @@ record EndTxnHandler(LocalTransactionService transactions)
         }
         var response = response(Errors.NONE);
         // A client that is given an identity restarts its sequence numbers. With an unchanged
-        // epoch,
-        // its next batches would be dropped as duplicates.
+        // epoch, its next batches would be dropped as duplicates.
         return version < FIRST_WITH_NEXT_IDENTITY || result.next().equals(identity)
                 ? response
                 : response.setProducerId(result.next().producerId())

@@ -482,7 +482,10 @@ final class TransactionalIdCoordinator {
                                 .expirationMsOf(state.transactionalId(), context.usedBytes()),
                         state.instance().timeoutMs());
         boolean isInUse =
-                openSinceMs.isPresent() || !state.outcomes().isEmpty() || !waitingInits.isEmpty() || !waitingAdds.isEmpty();
+                openSinceMs.isPresent()
+                        || !state.outcomes().isEmpty()
+                        || !waitingInits.isEmpty()
+                        || !waitingAdds.isEmpty();
         if (isInUse || context.time().wallMs() - state.lastUsedMs() < expirationMs) {
             return false;
         }
