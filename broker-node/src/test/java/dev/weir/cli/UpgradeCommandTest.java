@@ -10,7 +10,9 @@ import dev.weir.broker.BrokerNode;
 import dev.weir.broker.BrokerStartException;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.TestTransactionalProducer;
+import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.client.WeirClient;
+import dev.weir.kafka.KafkaApi;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageSnapshotCodec;
@@ -18,6 +20,11 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.FeatureLevelSet;
 
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.ratis.util.MD5FileUtil;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,8 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -103,6 +112,64 @@ class UpgradeCommandTest {
                 .singleElement()
                 .asString()
                 .contains(parts);
+    }
+
+    @Test
+    void kafkaClientsAreOfferedAllOrNoneOfTheTransactionApis() {
+        try (var node = TestNode.start(directory, Map.of())) {
+            run(node, "topic create orders").succeeded();
+            node.restart(
+                    () ->
+                            editSnapshot(
+                                    node,
+                                    image ->
+                                            withLevel(
+                                                    image,
+                                                    FeatureLevelSet.TRANSACTIONS_LEVEL - 1)));
+            try (var kafka =
+                    new RawKafkaClient(node.node().port(), InetAddress.getLoopbackAddress())) {
+                var init =
+                        new InitProducerIdRequestData()
+                                .setTransactionalId("early")
+                                .setTransactionTimeoutMs(1_000);
+                assertThat(
+                                kafka.call(
+                                                KafkaApi.INIT_PRODUCER_ID,
+                                                5,
+                                                init,
+                                                new InitProducerIdResponseData())
+                                        .errorCode())
+                        .isEqualTo(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());
+                assertThat(transactionSupport(kafka)).containsExactly("PRODUCE 11");
+
+                run(node, "cluster upgrade --finalize --yes").succeeded();
+
+                assertThat(transactionSupport(kafka))
+                        .containsExactly(
+                                "PRODUCE 12",
+                                "END_TXN 5",
+                                "TXN_OFFSET_COMMIT 5",
+                                "transaction.version 2");
+            }
+        }
+    }
+
+    /// Returns the four things by which Kafka clients detect KIP-890 part 2, as far as they are
+    /// offered.
+    private static List<String> transactionSupport(RawKafkaClient kafka) {
+        var request =
+                new ApiVersionsRequestData()
+                        .setClientSoftwareName("test")
+                        .setClientSoftwareVersion("1");
+        var response = kafka.call(KafkaApi.API_VERSIONS, 3, request, new ApiVersionsResponseData());
+        var offered = new ArrayList<String>();
+        for (var api : List.of(KafkaApi.PRODUCE, KafkaApi.END_TXN, KafkaApi.TXN_OFFSET_COMMIT)) {
+            Optional.ofNullable(response.apiKeys().find(api.key()))
+                    .ifPresent(found -> offered.add(api + " " + found.maxVersion()));
+        }
+        Optional.ofNullable(response.finalizedFeatures().find("transaction.version"))
+                .ifPresent(found -> offered.add(found.name() + " " + found.maxVersionLevel()));
+        return offered;
     }
 
     @Test

@@ -21,12 +21,6 @@ enum AllowedDifference {
                     d.is(ApiKeys.API_VERSIONS)
                             && d.path()
                                     .matches("(api_keys|supported_features|finalized_features).*")),
-    TRANSACTIONS(
-            d ->
-                    d.is(ApiKeys.FIND_COORDINATOR)
-                            && d.has("key_type", 1)
-                            && d.weirFails(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)),
-
     QUOTAS(
             d ->
                     d.is(ApiKeys.ALTER_CLIENT_QUOTAS)
@@ -38,6 +32,20 @@ enum AllowedDifference {
                             && d.weir().isMissingNode()
                             && d.kafka().path("resource_type").asInt()
                                     == ConfigRequestGenerator.BROKER_LOGGER),
+
+    // Transactions.
+    EMPTY_COMMIT(
+            d ->
+                    d.is(ApiKeys.END_TXN)
+                            && d.kafkaParent().path("error_code").asInt()
+                                    == Errors.INVALID_TXN_STATE.code()
+                            && d.weirParent().path("error_code").asInt() == 0),
+    EMPTY_TRANSACTIONAL_ID(
+            d ->
+                    d.is(ApiKeys.FIND_COORDINATOR)
+                            && d.has("key_type", 1)
+                            && d.weirParent().path("error_code").asInt()
+                                    == Errors.INVALID_REQUEST.code()),
 
     // Configuration.
     EXTRA_TOPIC_CONFIGS(

@@ -62,7 +62,7 @@ class DifferentialIT {
                             ? brokers.startWeir()
                             : KafkaAndWeirProcesses.address(runningWeir);
             awaitReady(kafka, 0, 1);
-            awaitReady(weir, 0);
+            awaitReady(weir, 0, 1);
             var run =
                     new DifferentialRunContext(
                             kafka,
@@ -183,7 +183,10 @@ class DifferentialIT {
                         new ClusterRequestGenerator(sequence).run();
                         new SecurityRequestGenerator(sequence, barrier).run();
                     }
-                    case 1 -> new TopicRequestGenerator(sequence, topics).run();
+                    case 1 -> {
+                        new TransactionRequestGenerator(sequence, topics).run();
+                        new TopicRequestGenerator(sequence, topics).run();
+                    }
                     case 2 -> new ConfigRequestGenerator(sequence, topics).run();
                     case 3 -> new GroupRequestGenerator(sequence, topics).run();
                     case 4, 5 -> new ClassicGroupRequestGenerator(sequence, topics).run();

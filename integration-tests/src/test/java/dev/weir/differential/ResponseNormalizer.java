@@ -91,6 +91,8 @@ final class ResponseNormalizer {
                     retainOwn(response.path("topics"), "name");
                 }
             }
+            case LIST_TRANSACTIONS ->
+                    retainOwn(response.path("transaction_states"), "transactional_id");
             case LIST_GROUPS -> retainOwn(response.path("groups"), "group_id");
             case DESCRIBE_LOG_DIRS ->
                     response.path("results")

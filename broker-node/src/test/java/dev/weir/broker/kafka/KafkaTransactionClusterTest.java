@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.broker.TestTransactionalProducer.eventually;
 import static dev.weir.broker.kafka.RawTransactionalProducer.TIMEOUT_MS;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.ThreeNodeCluster;
 
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -23,6 +28,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -164,6 +172,73 @@ class KafkaTransactionClusterTest {
                 }
             }
         }
+    }
+
+    @Test
+    void batchBehindARefusedOneIsRefusedAsRetriableToo() throws Exception {
+        var topic = newTopic();
+        var partition = new TopicPartition(topic, 0);
+        try (var admin = Admin.create(Map.of("bootstrap.servers", bootstrap()));
+                var lookup = new RawTransactionalProducer(cluster.node(1).port(), topic)) {
+            eventually(() -> assertThat(lookup.findCoordinator().errorCode()).isZero());
+            int coordinator = lookup.findCoordinator().nodeId();
+            Consumer<Integer> moveLeader =
+                    nodeId ->
+                            eventually(
+                                    () -> {
+                                        var replicas =
+                                                List.of(
+                                                        nodeId,
+                                                        nodeId % 3 + 1,
+                                                        (nodeId + 1) % 3 + 1);
+                                        var reassignment =
+                                                Map.of(
+                                                        partition,
+                                                        Optional.of(
+                                                                new NewPartitionReassignment(
+                                                                        replicas)));
+                                        assertThat(
+                                                        admin.alterPartitionReassignments(
+                                                                        reassignment)
+                                                                .all())
+                                                .succeedsWithin(Duration.ofSeconds(20));
+                                        assertThat(
+                                                        admin.electLeaders(
+                                                                        ElectionType.PREFERRED,
+                                                                        Set.of(partition))
+                                                                .partitions())
+                                                .succeedsWithin(Duration.ofSeconds(20));
+                                        cluster.awaitMetadataSync();
+                                        assertThat(
+                                                        admin.describeTopics(List.of(topic))
+                                                                .allTopicNames()
+                                                                .toCompletionStage()
+                                                                .toCompletableFuture()
+                                                                .join()
+                                                                .get(topic)
+                                                                .partitions()
+                                                                .getFirst()
+                                                                .leader()
+                                                                .id())
+                                                .isEqualTo(nodeId);
+                                    });
+            try (var producer =
+                    new RawTransactionalProducer(cluster.node(coordinator).port(), topic)) {
+                producer.start(TIMEOUT_MS);
+                assertThat(producer.addPartition(0)).isEqualTo(Errors.NONE);
+                moveLeader.accept(coordinator % 3 + 1);
+                assertThat(producer.produce(7, 0, "0")).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+                moveLeader.accept(coordinator);
+
+                assertThat(producer.produce(7, 1, "1")).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+
+                eventually(() -> assertThat(producer.produce(7, 0, "0")).isEqualTo(Errors.NONE));
+                assertThat(List.of(producer.produce(7, 1, "1"), producer.commit(1)))
+                        .containsOnly(Errors.NONE);
+            }
+        }
+
+        assertThat(KafkaClientTestUtils.readCommitted(bootstrap(), topic)).isEqualTo(numbers(2));
     }
 
     private static void restart(int nodeId) {

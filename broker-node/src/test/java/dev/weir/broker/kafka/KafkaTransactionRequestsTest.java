@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.broker.TestTransactionalProducer.eventually;
 import static dev.weir.broker.kafka.RawTransactionalProducer.TIMEOUT_MS;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -36,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -168,13 +168,6 @@ class KafkaTransactionRequestsTest {
     void legacyWriteNeedsAddPartitionsWhichAddsAllOrNone() {
         assertThat(producer.addPartitions(3, List.of(0, 1)))
                 .containsExactly(Errors.OPERATION_NOT_ATTEMPTED, Errors.UNKNOWN_TOPIC_OR_PARTITION);
-        assertThat(
-                        producer.addPartitions(
-                                3,
-                                IntStream.rangeClosed(0, TransactionSettings.MAX_PARTICIPANTS)
-                                        .boxed()
-                                        .toList()))
-                .containsOnly(Errors.POLICY_VIOLATION);
         ok(producer.addOffsets(3));
 
         assertThat(producer.produce(11, 0, "x")).isEqualTo(Errors.INVALID_TXN_STATE);
@@ -186,10 +179,8 @@ class KafkaTransactionRequestsTest {
     void requestForAMillionPartitionsHasNoEffect() {
         var partitions = IntStream.range(0, 1_000_000).boxed().toList();
 
-        assertThatThrownBy(() -> producer.addPartitions(3, partitions))
-                .isInstanceOf(UncheckedIOException.class);
+        assertThat(producer.addPartitions(3, partitions)).containsOnly(Errors.POLICY_VIOLATION);
 
-        producer.reconnect().close();
         producer.awaitState("Empty");
     }
 
@@ -211,6 +202,19 @@ class KafkaTransactionRequestsTest {
         ok(producer.produce(11, 1, "second"));
         ok(producer.commit(5));
         assertThat(committed()).containsExactly("first", "second");
+    }
+
+    @Test
+    void legacyTransactionBeginsRightAfterThePreviousOneWithoutAnError() {
+        eventually(() -> ok(producer.addOffsets(0)));
+        for (int sequence = 0; sequence < 10; sequence++) {
+            ok(producer.addOffsets(0));
+            ok(producer.addPartition(0));
+            ok(producer.produce(7, sequence, "value"));
+            ok(producer.commit(1));
+        }
+
+        assertThat(committed()).hasSize(10);
     }
 
     @Test

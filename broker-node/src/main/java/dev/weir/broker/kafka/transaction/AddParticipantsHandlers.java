@@ -7,6 +7,7 @@ import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.transaction.LocalTransactionService;
+import dev.weir.broker.transaction.core.TransactionSettings;
 import dev.weir.replica.core.ProducerIdentity;
 
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
@@ -14,11 +15,11 @@ import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnPartitionResult;
+import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnPartitionResultCollection;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartitionsToTxnTopicResult;
 import org.apache.kafka.common.protocol.Errors;
 
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.function.Function;
 
@@ -65,23 +66,32 @@ record AddParticipantsHandlers(LocalTransactionService transactions) {
         return error == null ? Errors.OPERATION_NOT_ATTEMPTED : KafkaErrors.ofLookup(error);
     }
 
+    /// Lists at most as many partitions as a transaction can have; a larger request has failed as a
+    /// whole. Kafka's hashed collections take quadratic time if they grow or their keys collide.
     private static AddPartitionsToTxnResponseData response(
             AddPartitionsToTxnRequestData request, Function<RequestedPartition, Errors> code) {
         var response = new AddPartitionsToTxnResponseData();
+        int remaining = TransactionSettings.MAX_PARTICIPANTS;
         for (var topic : request.v3AndBelowTopics()) {
-            var name = new RequestedTopic.ByName(topic.name());
-            var result = new AddPartitionsToTxnTopicResult().setName(topic.name());
-            // Equal keys would make adding to the hashed collection quadratic.
-            for (int number : new LinkedHashSet<>(topic.partitions())) {
-                result.resultsByPartition()
-                        .add(
-                                new AddPartitionsToTxnPartitionResult()
-                                        .setPartitionIndex(number)
-                                        .setPartitionErrorCode(
-                                                code.apply(new RequestedPartition(name, number))
-                                                        .code()));
+            var numbers = topic.partitions().stream().distinct().limit(remaining).toList();
+            if (numbers.isEmpty()) {
+                continue;
             }
-            response.resultsByTopicV3AndBelow().add(result);
+            remaining -= numbers.size();
+            var name = new RequestedTopic.ByName(topic.name());
+            var results = new AddPartitionsToTxnPartitionResultCollection(numbers.size() + 1);
+            for (int number : numbers) {
+                results.add(
+                        new AddPartitionsToTxnPartitionResult()
+                                .setPartitionIndex(number)
+                                .setPartitionErrorCode(
+                                        code.apply(new RequestedPartition(name, number)).code()));
+            }
+            response.resultsByTopicV3AndBelow()
+                    .add(
+                            new AddPartitionsToTxnTopicResult()
+                                    .setName(topic.name())
+                                    .setResultsByPartition(results));
         }
         return response;
     }

@@ -69,7 +69,7 @@ import java.util.stream.Stream;
 class AuthorizationTableTest {
 
     private static final List<Integer> NODES = List.of(1, 2, 3);
-    private static final String ANY_DENIAL = "ACL_DENIED|errorCode=(29|30|31|53)\\b";
+    private static final String ANY_DENIAL = "ACL_DENIED|[eE]rrorCode=(29|30|31|53)\\b";
 
     @TempDir private static Path directory;
     private static SecretTopicCluster cluster;
@@ -187,7 +187,7 @@ class AuthorizationTableTest {
                 .containsPattern(
                         row.isGrpc()
                                 ? "denied_resource\"\\s+value: \"" + type.toLowerCase(Locale.ROOT)
-                                : "errorCode="
+                                : "[eE]rrorCode="
                                         + Errors.valueOf(type + "_AUTHORIZATION_FAILED").code());
     }
 

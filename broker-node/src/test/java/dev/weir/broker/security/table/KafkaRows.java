@@ -11,6 +11,9 @@ import dev.weir.kafka.KafkaApi;
 import dev.weir.record.Compression;
 
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
@@ -46,6 +49,7 @@ import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
@@ -78,8 +82,16 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetFor
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
 import org.apache.kafka.common.message.UnregisterBrokerRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 
 import java.util.List;
 import java.util.Set;
@@ -95,7 +107,14 @@ record KafkaRows(SecretTopicCluster cluster) {
     private static final int TIMEOUT_MS = 20_000;
 
     List<Row> all() {
-        return Stream.of(records(), metadata(), admin(), offsets(), groups(), security())
+        return Stream.of(
+                        records(),
+                        metadata(),
+                        admin(),
+                        offsets(),
+                        groups(),
+                        transactions(),
+                        security())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -422,7 +441,85 @@ record KafkaRows(SecretTopicCluster cluster) {
                         KafkaApi.ALTER_CLIENT_QUOTAS,
                         _ ->
                                 new AlterClientQuotasRequestData()
-                                        .setEntries(List.of(quotaRemoval()))),
+                                        .setEntries(List.of(quotaRemoval()))));
+    }
+
+    private static List<Row> transactions() {
+        var marker =
+                new WritableTxnMarker()
+                        .setTopics(
+                                List.of(
+                                        new WritableTxnMarkerTopic()
+                                                .setName("t")
+                                                .setPartitionIndexes(List.of(0))));
+        return List.of(
+                row(
+                        KafkaApi.FIND_COORDINATOR,
+                        _ ->
+                                new FindCoordinatorRequestData()
+                                        .setKeyType((byte) 1)
+                                        .setCoordinatorKeys(List.of("t"))),
+                row(
+                        KafkaApi.INIT_PRODUCER_ID,
+                        _ ->
+                                new InitProducerIdRequestData()
+                                        .setTransactionalId("t")
+                                        .setTransactionTimeoutMs(TIMEOUT_MS)),
+                row(
+                        KafkaApi.PRODUCE,
+                        s ->
+                                RecordRequestFactory.produce(
+                                                -1,
+                                                s.topic(),
+                                                0,
+                                                MemoryRecords.withTransactionalRecords(
+                                                                org.apache.kafka.common.compress
+                                                                        .Compression.NONE,
+                                                                1L << 52,
+                                                                (short) 0,
+                                                                0,
+                                                                new SimpleRecord(new byte[1]))
+                                                        .buffer())
+                                        .setTransactionalId("t")),
+                row(
+                        KafkaApi.ADD_PARTITIONS_TO_TXN,
+                        s ->
+                                add(
+                                        new AddPartitionsToTxnRequestData()
+                                                .setV3AndBelowTransactionalId("t"),
+                                        r ->
+                                                r.v3AndBelowTopics()
+                                                        .add(
+                                                                new AddPartitionsToTxnTopic()
+                                                                        .setName(s.topic())
+                                                                        .setPartitions(
+                                                                                List.of(0))))),
+                row(
+                        KafkaApi.ADD_OFFSETS_TO_TXN,
+                        s ->
+                                new AddOffsetsToTxnRequestData()
+                                        .setTransactionalId("t")
+                                        .setGroupId(s.group())),
+                row(
+                                KafkaApi.TXN_OFFSET_COMMIT,
+                                s ->
+                                        new TxnOffsetCommitRequestData()
+                                                .setTransactionalId("t")
+                                                .setGroupId(s.group())
+                                                .setTopics(
+                                                        List.of(
+                                                                new TxnOffsetCommitRequestTopic()
+                                                                        .setName(s.topic())
+                                                                        .setPartitions(
+                                                                                List.of(
+                                                                                        new TxnOffsetCommitRequestPartition())))))
+                        .with(ROUTED),
+                row(
+                        KafkaApi.END_TXN,
+                        _ -> new EndTxnRequestData().setTransactionalId("t").setCommitted(true)),
+                row(
+                        KafkaApi.WRITE_TXN_MARKERS,
+                        _ -> new WriteTxnMarkersRequestData().setMarkers(List.of(marker))),
                 row(
                         KafkaApi.DESCRIBE_TRANSACTIONS,
                         _ ->

@@ -26,7 +26,6 @@ final class Requirements {
             "For a group, the same operation on the group; for a broker, on the cluster.";
     private static final String UNKNOWN_TOPICS =
             "A topic without `DESCRIBE` is reported as unknown.";
-    private static final String NO_TRANSACTIONS = "There are no transactions to show.";
 
     private Requirements() {}
 
@@ -38,6 +37,7 @@ final class Requirements {
                         grpcReassignment(),
                         kafkaRecords(),
                         kafkaAdmin(),
+                        kafkaTransactions(),
                         security())
                 .flatMap(List::stream)
                 .toList();
@@ -227,9 +227,30 @@ final class Requirements {
                 kafka(KafkaApi.ALTER_PARTITION_REASSIGNMENTS, "ALTER cluster").note(UNKNOWN_TOPICS),
                 kafka(KafkaApi.LIST_PARTITION_REASSIGNMENTS, "DESCRIBE cluster")
                         .note(VISIBLE_TOPICS),
-                kafka(KafkaApi.UNREGISTER_BROKER, "ALTER cluster"),
-                kafka(KafkaApi.DESCRIBE_TRANSACTIONS).note(NO_TRANSACTIONS),
-                kafka(KafkaApi.LIST_TRANSACTIONS).note(NO_TRANSACTIONS));
+                kafka(KafkaApi.UNREGISTER_BROKER, "ALTER cluster"));
+    }
+
+    private static List<Requirement> kafkaTransactions() {
+        return List.of(
+                kafka(KafkaApi.FIND_COORDINATOR, "DESCRIBE transactional_id")
+                        .variant("transactional id", "keyType=1"),
+                kafka(KafkaApi.INIT_PRODUCER_ID, "WRITE transactional_id")
+                        .variant("with a transactional id", "transactionalId='t'"),
+                kafka(KafkaApi.PRODUCE, "WRITE transactional_id", "WRITE topic")
+                        .variant("in a transaction", "transactionalId='t'"),
+                kafka(KafkaApi.ADD_PARTITIONS_TO_TXN, "WRITE transactional_id", "WRITE topic"),
+                kafka(KafkaApi.ADD_OFFSETS_TO_TXN, "WRITE transactional_id", "READ group"),
+                kafka(
+                        KafkaApi.TXN_OFFSET_COMMIT,
+                        "WRITE transactional_id",
+                        "READ group",
+                        "READ topic"),
+                kafka(KafkaApi.END_TXN, "WRITE transactional_id"),
+                kafka(KafkaApi.WRITE_TXN_MARKERS, "ALTER cluster"),
+                kafka(KafkaApi.DESCRIBE_TRANSACTIONS, "DESCRIBE transactional_id")
+                        .note(VISIBLE_TOPICS),
+                kafka(KafkaApi.LIST_TRANSACTIONS)
+                        .note("Lists only transactional ids with `DESCRIBE`."));
     }
 
     private static List<Requirement> security() {
