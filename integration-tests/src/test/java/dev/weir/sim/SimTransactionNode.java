@@ -16,7 +16,6 @@ import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.group.core.GroupStateRecord;
 import dev.weir.broker.group.wire.GroupStateRecordCodec;
-import dev.weir.broker.metadata.ReplicaAssignmentApplier;
 import dev.weir.broker.transaction.TransactionCoordinator;
 import dev.weir.broker.transaction.core.TransactionEffect;
 import dev.weir.broker.transaction.core.TransactionEvent;
@@ -37,7 +36,6 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -56,7 +54,7 @@ final class SimTransactionNode implements SimulationEngine.Process, CoordinatorE
     /// The components of one run of the process.
     private record Broker(
             SimTransactionStorage storage,
-            ReplicaAssignmentApplier applier,
+            long registrationOffset,
             CoordinatorRuntime<
                             ExceptionCheckingShard<
                                     TransactionShard,
@@ -174,16 +172,13 @@ final class SimTransactionNode implements SimulationEngine.Process, CoordinatorE
         var controller = simulation.controller();
         long registrationOffset = controller.register(id, incarnation());
         var storage = new SimTransactionStorage(simulation, this, disk);
-        var applier =
-                new ReplicaAssignmentApplier(
-                        id, Map.of(), storage, registrationOffset, this::onApplied);
         var plan = simulation.plan();
         var settings = new TransactionSettings(plan.idExpirationMs(), plan.maxEpoch(), 1 << 20);
         var groupSettings = new GroupCoordinatorSettings(600, 200, 100, plan.offsetsRetentionMs());
         broker =
                 new Broker(
                         storage,
-                        applier,
+                        registrationOffset,
                         newRuntime(
                                 STATE_TOPIC,
                                 new TransactionRecordCodec(),
@@ -285,16 +280,14 @@ final class SimTransactionNode implements SimulationEngine.Process, CoordinatorE
     }
 
     private void onImage(ClusterImage next) {
-        if (next.offset() > image.offset() && engine.nowMs() >= metadataBlockedUntilMs) {
-            broker().applier().apply(next);
+        boolean isNew =
+                next.offset() > image.offset() && next.offset() >= broker().registrationOffset();
+        if (isNew && engine.nowMs() >= metadataBlockedUntilMs) {
+            image = next;
+            broker().storage().apply(next);
+            broker().transactions().onSnapshot(next);
+            broker().groups().onSnapshot(next);
         }
-    }
-
-    private void onApplied(ClusterImage applied) {
-        image = applied;
-        broker().storage().deleteStrays();
-        broker().transactions().onSnapshot(applied);
-        broker().groups().onSnapshot(applied);
     }
 
     /// Returns a partition's leader according to this node's metadata.
@@ -334,7 +327,7 @@ final class SimTransactionNode implements SimulationEngine.Process, CoordinatorE
 
     @Override
     public Optional<Partition> replica(TopicIdPartition partition) {
-        return broker().storage().find(partition);
+        return local(partition).map(replica -> replica);
     }
 
     /// Passes a client's request to the transaction coordinator.

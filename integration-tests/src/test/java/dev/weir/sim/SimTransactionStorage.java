@@ -10,10 +10,14 @@ import dev.weir.log.RetentionPolicy;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.BrokersImage;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
 import dev.weir.replica.FlushScheduler;
-import dev.weir.replica.Partition;
+import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
@@ -22,11 +26,9 @@ import dev.weir.replica.core.ReplicaLimits;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 import dev.weir.replica.shell.PartitionExecutors;
-import dev.weir.replica.storage.PartitionRegistry;
-import dev.weir.replica.storage.ReplicaAssignmentChange;
 
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -36,7 +38,7 @@ import java.util.concurrent.Executor;
 
 /// The data directory of one process in a [TransactionSimulation]. Runs the real log engine and
 /// partitions on the simulated disk, with segments of a few batches and constant cleanup.
-final class SimTransactionStorage implements PartitionRegistry {
+final class SimTransactionStorage {
 
     private static final LogDirectoryConfig DIRECTORY =
             new LogDirectoryConfig(1 << 20, 64, 1 << 20, 256, 1 << 10, 1 << 10);
@@ -50,8 +52,7 @@ final class SimTransactionStorage implements PartitionRegistry {
     private final OffsetCheckpoint highWatermarkFile;
     private final Map<TopicIdPartition, Long> highWatermarks;
     private final PartitionContext context;
-    private final Map<TopicIdPartition, ReplicaAssignmentChange.Assigned> assigned =
-            new TreeMap<>();
+    private final Map<TopicIdPartition, PartitionAssignment> assigned = new TreeMap<>();
     private final Map<TopicIdPartition, LocalPartition> open = new TreeMap<>();
 
     /// The removed partitions whose files are deleted once they have closed.
@@ -136,35 +137,18 @@ final class SimTransactionStorage implements PartitionRegistry {
         return Optional.ofNullable(open.get(id));
     }
 
-    @Override
-    public Optional<Partition> find(TopicIdPartition id) {
-        return Optional.ofNullable(open.get(id));
-    }
-
-    @Override
-    public Collection<Partition> all() {
-        return List.copyOf(open.values());
-    }
-
-    @Override
-    public void apply(long metadataOffset, List<ReplicaAssignmentChange> changes) {
-        for (var change : changes) {
-            switch (change) {
-                case ReplicaAssignmentChange.Assigned next -> {
-                    if (simulation.partitions().contains(next.id())) {
-                        assigned.put(next.id(), next);
-                        applyAssignment(next.id());
-                    }
-                }
-                case ReplicaAssignmentChange.Removed(var id, var successor) ->
-                        remove(id, successor);
+    /// Opens, updates and removes the replicas to match a metadata image.
+    void apply(ClusterImage image) {
+        for (var id : simulation.partitions()) {
+            var next = assignment(image.topics().partition(id).orElseThrow(), image.brokers());
+            if (next.replica(node.id()).isEmpty()) {
+                remove(id, next);
+            } else if (!next.equals(assigned.put(id, next))) {
+                applyAssignment(id);
             }
         }
-    }
-
-    /// Deletes the replicas that were removed while the node was down, after its first image.
-    void deleteStrays() {
         if (!hasDeletedStrays) {
+            // These replicas were removed while the node was down.
             hasDeletedStrays = true;
             directory.partitions().stream()
                     .filter(id -> !assigned.containsKey(id))
@@ -173,11 +157,35 @@ final class SimTransactionStorage implements PartitionRegistry {
         }
     }
 
+    private static PartitionAssignment assignment(PartitionState state, BrokersImage brokers) {
+        var replicas = new ArrayList<AssignedReplica>();
+        for (int nodeId : state.replicas()) {
+            var broker = brokers.broker(nodeId);
+            replicas.add(
+                    new AssignedReplica(
+                            nodeId,
+                            broker.map(BrokerState::incarnation)
+                                    .orElse(AssignedReplica.UNREGISTERED),
+                            state.directoryOf(nodeId),
+                            broker.filter(it -> !it.isFenced()).isPresent()));
+        }
+        return new PartitionAssignment(
+                state.leader().orElse(PartitionAssignment.NO_LEADER),
+                state.leaderEpoch(),
+                state.partitionEpoch(),
+                replicas,
+                state.replicationFactor(),
+                state.isr(),
+                state.elr(),
+                false,
+                0,
+                state.deleted());
+    }
+
     private void applyAssignment(TopicIdPartition id) {
         var next = assigned.get(id);
         if (next != null && !closing.contains(id)) {
-            open.computeIfAbsent(id, this::open)
-                    .applyImage(next.assignment(), partitionConfig(), logConfig(id));
+            open.computeIfAbsent(id, this::open).applyImage(next, partitionConfig(), logConfig(id));
         }
     }
 
@@ -187,12 +195,12 @@ final class SimTransactionStorage implements PartitionRegistry {
         return new LocalPartition(log, highWatermarks.getOrDefault(id, 0L), context);
     }
 
-    private void remove(TopicIdPartition id, Optional<PartitionAssignment> successor) {
+    private void remove(TopicIdPartition id, PartitionAssignment successor) {
         assigned.remove(id);
         var partition = open.remove(id);
         if (partition != null) {
             closing.add(id);
-            successor.ifPresent(it -> partition.applyImage(it, partitionConfig(), logConfig(id)));
+            partition.applyImage(successor, partitionConfig(), logConfig(id));
             partition.close().thenRun(() -> delayed("remove", 20).execute(() -> onClosed(id)));
         }
     }
@@ -226,7 +234,7 @@ final class SimTransactionStorage implements PartitionRegistry {
             compaction =
                     new CompactionConfig(
                             true, 1_000 * HOUR_MS, 0, CompactionConfig.NO_MAX_LAG, 16 << 10);
-            segmentBytes = 4 << 10;
+            segmentBytes = 3 << 10;
         } else if (plan.hasRetention()) {
             retention = new RetentionPolicy(-1, segmentBytes);
         }

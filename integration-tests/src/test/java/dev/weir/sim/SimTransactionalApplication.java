@@ -106,7 +106,7 @@ final class SimTransactionalApplication implements SimulationEngine.Process {
     }
 
     void startLater() {
-        int maxMs = isRival() ? 4_000 : simulation.isFaulty(150) ? 2_000 : 150;
+        int maxMs = isRival() ? 3_000 : simulation.isFaulty(150) ? 2_000 : 150;
         engine.schedule(engine.nextInt(maxMs), "start", this::start);
     }
 

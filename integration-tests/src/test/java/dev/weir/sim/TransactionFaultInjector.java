@@ -61,7 +61,7 @@ final class TransactionFaultInjector {
     }
 
     void start() {
-        engine.schedule(500, "fault", this::injectRandomFault);
+        engine.schedule(300, "fault", this::injectRandomFault);
     }
 
     /// Ends all faults.

@@ -294,9 +294,13 @@ final class TransactionInvariantChecker {
         }
         var history = history(init.transactionalId());
         var before = history.assigned;
-        if (identity.epoch() == 0
-                && before != null
-                && before.producerId() > history.expiredProducerId) {
+        // A deposed coordinator may still deliver the response for a first identity that it has
+        // committed.
+        boolean hadOtherId =
+                before != null
+                        && before.producerId() < identity.producerId()
+                        && before.producerId() > history.expiredProducerId;
+        if (identity.epoch() == 0 && hadOtherId) {
             fail("K", init.transactionalId() + " gets " + identity + " after " + before);
         }
         history.assigned = max(before, identity);

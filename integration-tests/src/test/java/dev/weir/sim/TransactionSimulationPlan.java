@@ -50,7 +50,7 @@ record TransactionSimulationPlan(
         int thinkMs) {
 
     /// The virtual time at which fault injection stops.
-    static final long HEAL_AT_MS = 7_000;
+    static final long HEAL_AT_MS = 4_500;
 
     static TransactionSimulationPlan random(SimulationEngine engine) {
         int replicationFactor = engine.pick(2, 2, 3);
@@ -61,12 +61,12 @@ record TransactionSimulationPlan(
         return new TransactionSimulationPlan(
                 replicationFactor + 1,
                 replicationFactor,
-                engine.pick(1, replicationFactor - 1),
+                engine.pick(1, 2, replicationFactor - 1),
                 engine.pick(1, 1, 2),
                 engine.pick(300, 1_000),
                 engine.pick(3, 10, 40),
                 engine.pick(10, 40, 300),
-                engine.pick(300, 600, 1_200),
+                engine.pick(300, 500, 900),
                 engine.pick(3, 10, 40),
                 engine.pick(384, 4 << 10),
                 engine.chance(300),
@@ -75,13 +75,13 @@ record TransactionSimulationPlan(
                 new SimNetwork.FaultRates(
                         engine.pick(0, 30, 200), engine.pick(0, 50, 200), engine.pick(0, 100, 400)),
                 engine.pick(10, 40, 150),
-                engine.pick(150, 300, 700),
+                engine.pick(120, 250, 500),
                 weights,
                 engine.pick(0, 0, 500, 1_000),
                 (short) engine.pick(5, 5, 5, 1_000),
                 engine.pick(300, 1_000_000_000, 1_000_000_000),
                 engine.pick(200, 1_000_000_000),
-                engine.pick(1, 60, 200));
+                engine.pick(10, 80, 200));
     }
 
     /// Returns a plan without faults, for a scripted run with one protocol.
