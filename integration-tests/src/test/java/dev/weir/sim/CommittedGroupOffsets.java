@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The committed and pending offsets of a [TransactionSimulation]'s groups, according to the
 /// committed records of `__consumer_offsets`.
@@ -29,9 +29,9 @@ final class CommittedGroupOffsets {
         this.simulation = simulation;
     }
 
-    /// Returns a transaction that has a pending offset, if there is one.
-    Optional<SimTransaction> anyPending() {
-        return pending.values().stream().findFirst();
+    /// Returns the transactions that have a pending offset.
+    Stream<SimTransaction> pendingTransactions() {
+        return pending.values().stream();
     }
 
     /// Applies the next committed record.

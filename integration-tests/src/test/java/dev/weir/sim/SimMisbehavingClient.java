@@ -48,7 +48,7 @@ final class SimMisbehavingClient implements SimulationEngine.Process {
 
     void start() {
         if (simulation.net().isFaulty()) {
-            engine.schedule(1 + engine.nextInt(500), "misbehave", this::start);
+            engine.schedule(1 + engine.nextInt(300), "misbehave", this::start);
             var victim = simulation.anyOf(simulation.applications());
             victim.identity().ifPresent(identity -> misbehave(victim.transactionalId(), identity));
         }
@@ -56,9 +56,10 @@ final class SimMisbehavingClient implements SimulationEngine.Process {
 
     private void misbehave(String transactionalId, ProducerIdentity identity) {
         long producerId = identity.producerId();
+        // A slightly lower producer id is often the one whose epochs have just run out.
         var beyondLast =
                 new ProducerIdentity(
-                        producerId, (short) (simulation.plan().maxEpoch() + engine.pick(1, 2)));
+                        producerId - engine.nextInt(4), (short) (simulation.plan().maxEpoch() + 1));
         var soon = new ProducerIdentity(producerId, (short) (identity.epoch() + engine.pick(1, 2)));
         var unassigned = new ProducerIdentity(producerId + 500, identity.epoch());
         var otherId = transactionalId.equals("b") ? "c" : "b";

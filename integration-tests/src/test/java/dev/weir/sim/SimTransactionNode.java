@@ -155,6 +155,9 @@ final class SimTransactionNode implements SimulationEngine.Process, CoordinatorE
             simulation.counters().powerLosses++;
             die(crashedDisk, "loses power");
         } else {
+            broker().storage()
+                    .closingPartitions()
+                    .forEach(simulation.checker().replicas()::recordCommitted);
             for (var partition : partitions()) {
                 simulation.checker().replicas().checkAfterEvent(this, partition);
             }
@@ -392,6 +395,9 @@ final class SimTransactionNode implements SimulationEngine.Process, CoordinatorE
     private void onGroupEffect(GroupEffect effect) {
         if (!(effect instanceof GroupEffect.SendMessage(var message))) {
             throw new InvariantViolation("BROKEN", effect + " has no recipient");
+        }
+        if (message instanceof TransactionMessage.Acknowledgement acknowledgement) {
+            simulation.checker().onGroupsAcknowledge(acknowledgement);
         }
         links.send(message);
     }

@@ -31,9 +31,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.Executor;
 
 /// The data directory of one process in a [TransactionSimulation]. Runs the real log engine and
@@ -56,7 +54,7 @@ final class SimTransactionStorage {
     private final Map<TopicIdPartition, LocalPartition> open = new TreeMap<>();
 
     /// The removed partitions whose files are deleted once they have closed.
-    private final Set<TopicIdPartition> closing = new TreeSet<>();
+    private final Map<TopicIdPartition, LocalPartition> closing = new TreeMap<>();
 
     private boolean hasDeletedStrays;
 
@@ -133,6 +131,11 @@ final class SimTransactionStorage {
         return open.values();
     }
 
+    /// Returns the removed partitions, which may still commit batches until they have closed.
+    Collection<LocalPartition> closingPartitions() {
+        return closing.values();
+    }
+
     Optional<LocalPartition> local(TopicIdPartition id) {
         return Optional.ofNullable(open.get(id));
     }
@@ -184,7 +187,7 @@ final class SimTransactionStorage {
 
     private void applyAssignment(TopicIdPartition id) {
         var next = assigned.get(id);
-        if (next != null && !closing.contains(id)) {
+        if (next != null && !closing.containsKey(id)) {
             open.computeIfAbsent(id, this::open).applyImage(next, partitionConfig(), logConfig(id));
         }
     }
@@ -199,7 +202,7 @@ final class SimTransactionStorage {
         assigned.remove(id);
         var partition = open.remove(id);
         if (partition != null) {
-            closing.add(id);
+            closing.put(id, partition);
             partition.applyImage(successor, partitionConfig(), logConfig(id));
             partition.close().thenRun(() -> delayed("remove", 20).execute(() -> onClosed(id)));
         }

@@ -13,6 +13,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.TransactionMessage;
 
 import org.jspecify.annotations.Nullable;
 
@@ -27,13 +28,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/// Checks the invariants of a [TransactionSimulation]. It takes no outcome from the coordinator's
-/// state: markers, committed offsets and responses to clients must agree with each other.
+/// Checks the invariants of a [TransactionSimulation]. The markers, committed offsets and client
+/// responses of each transaction must agree with each other, whatever the coordinator's state says.
 ///
 /// - X1: readers see every acknowledged batch and offset of a committed transaction.
 /// - X2: readers see nothing of an open or aborted transaction, on any replica.
 /// - X3: the last stable offset follows from the log and the high watermark, and never decreases.
-/// - X4: a client is told the outcome that took effect, and only a request commits a transaction.
+/// - X4: a client is told the outcome that took effect. A commit needs a request and a durable
+///   decision.
 /// - X5: once a new instance has its identity, no commit of an earlier one succeeds.
 /// - X6: the members of a group commit the results of each input record exactly once.
 /// - X7: the open transactions of a log equal those of a replay from its start.
@@ -217,6 +219,45 @@ final class TransactionInvariantChecker {
     /// Called when a participant has durably ended a transaction.
     void onOutcomeStored(SimTransaction transaction, boolean isCommitted, String evidence) {
         onOutcome(transaction, isCommitted, evidence, isCommitted ? "X2" : "X1");
+        var state = history(transaction.transactionalId).state;
+        if (isCommitted
+                && !transaction.isLegacy
+                && state != null
+                && state.identity().equals(transaction.identity)) {
+            throw new InvariantViolation(
+                    "X4",
+                    transaction
+                            + " is committed according to "
+                            + evidence
+                            + ", before its decision is");
+        }
+    }
+
+    /// Checks that no offset is still pending when its commit is acknowledged, because the
+    /// transaction coordinator may then forget the outcome.
+    void onGroupsAcknowledge(TransactionMessage.Acknowledgement message) {
+        int leaderEpoch = simulation.controller().state(message.participant()).leaderEpoch();
+        for (var transaction : offsets.pendingTransactions().toList()) {
+            var state = history(transaction.transactionalId).state;
+            if (state == null
+                    || transaction.isLegacy
+                    || state.identity().producerId() != message.producerId()
+                    || message.registration().leaderEpoch() != leaderEpoch) {
+                continue;
+            }
+            var identity = transaction.identity;
+            for (var run : state.outcomes()) {
+                if (run.isCommitted()
+                        && run.sequence() <= message.sequence()
+                        && run.covers(identity.producerId(), identity.epoch())) {
+                    fail(
+                            "X1",
+                            "the commit of "
+                                    + transaction
+                                    + " is acknowledged while its offset is pending");
+                }
+            }
+        }
     }
 
     /// Called when a client learns the outcome of its transaction.
@@ -439,7 +480,8 @@ final class TransactionInvariantChecker {
                 return work;
             }
         }
-        return offsets.anyPending()
+        return offsets.pendingTransactions()
+                .findFirst()
                 .map(it -> it + " has a pending offset")
                 .or(this::findUnfinishedId);
     }
