@@ -10,6 +10,7 @@ import dev.weir.broker.transaction.core.TransactionResult;
 import dev.weir.broker.transaction.core.TransactionState;
 import dev.weir.broker.transaction.wire.TransactionRecordCodec;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.record.PartitionState;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.core.ProducerIdentity;
@@ -34,8 +35,8 @@ import java.util.TreeMap;
 /// - X1: readers see every acknowledged batch and offset of a committed transaction.
 /// - X2: readers see nothing of an open or aborted transaction, on any replica.
 /// - X3: the last stable offset follows from the log and the high watermark, and never decreases.
-/// - X4: a client is told the outcome that took effect. A commit needs a request and a durable
-///   decision.
+/// - X4: a client is told the outcome that took effect, and nothing by a deposed coordinator. A
+///   commit needs a request and a durable decision.
 /// - X5: once a new instance has its identity, no commit of an earlier one succeeds.
 /// - X6: the members of a group commit the results of each input record exactly once.
 /// - X7: the open transactions of a log equal those of a replay from its start.
@@ -57,7 +58,7 @@ final class TransactionInvariantChecker {
         /// The last committed state; null if the id does not exist.
         @Nullable TransactionState state;
 
-        /// The highest producer id that has expired.
+        /// All producer ids up to this one have expired.
         long expiredProducerId = -1;
 
         /// The highest identity in a response of a coordinator.
@@ -87,6 +88,10 @@ final class TransactionInvariantChecker {
     /// The ids of the calls in which a fenced instance has tried to initialize again.
     private final Set<Long> fencedCalls = new HashSet<>();
 
+    /// The ids of the calls that reached a node whose successor had already committed a record.
+    private final Set<Long> deposedCalls = new HashSet<>();
+
+    private final Map<TopicIdPartition, Integer> committedLeaderEpochs = new HashMap<>();
     private int maxStateRecordBytes;
     private @Nullable InvariantViolation violation;
 
@@ -304,7 +309,13 @@ final class TransactionInvariantChecker {
     // ---- identities
 
     /// Called when a client's request reaches a node. Call ids increase in this order.
-    void onRequest(TransactionEvent.Request request) {
+    void onRequest(SimTransactionNode node, TransactionEvent.Request request) {
+        var shard = simulation.shardOf(request.transactionalId());
+        int leaderEpoch =
+                node.image().topics().partition(shard).map(PartitionState::leaderEpoch).orElse(-1);
+        if (leaderEpoch < committedLeaderEpochs.getOrDefault(shard, -1)) {
+            deposedCalls.add(request.callId());
+        }
         if (request instanceof TransactionEvent.Init init) {
             var history = history(init.transactionalId());
             var newest = history.newestInstance;
@@ -328,6 +339,12 @@ final class TransactionInvariantChecker {
                                     + request.callId()
                                     + ": "
                                     + simulation.describe(result));
+        }
+        boolean isFinal =
+                !(result instanceof TransactionResult.Retry
+                        || result instanceof TransactionResult.Overloaded);
+        if (isFinal && deposedCalls.contains(request.callId())) {
+            fail("X4", node + " is no longer the coordinator, but responds " + result);
         }
         if (!(request instanceof TransactionEvent.Init init
                 && result instanceof TransactionResult.Initialized(var identity))) {
@@ -411,6 +428,7 @@ final class TransactionInvariantChecker {
     /// Called for each batch of each partition when it is committed, in order.
     void onCommitted(TopicIdPartition partition, RecordBatch batch) {
         simulation.engine().mix(batch.crc());
+        committedLeaderEpochs.put(partition, batch.leaderEpoch());
         if (simulation.dataPartitions().contains(partition)) {
             log(partition).append(batch);
             return;
@@ -441,6 +459,10 @@ final class TransactionInvariantChecker {
         var before = history.state;
         var state = record instanceof TransactionRecord.StateSaved(var saved) ? saved : null;
         history.state = state;
+        if (state != null && state.previousProducerId() < 0) {
+            // The id is new. Its last state may have expired before it was written.
+            history.expiredProducerId = state.identity().producerId() - 1;
+        }
         if (before == null) {
             return;
         }
@@ -449,7 +471,7 @@ final class TransactionInvariantChecker {
         // A tombstone is not written if the id is created again before the next append.
         if (state == null || (hasNewProducerId && state.previousProducerId() < 0)) {
             counters.expiredIds++;
-            history.expiredProducerId = before.identity().producerId();
+
             if (simulation.wallMs() - before.lastUsedMs() < simulation.plan().idExpirationMs()) {
                 throw new InvariantViolation(
                         "K", transactionalId + " is deleted before it has expired");
