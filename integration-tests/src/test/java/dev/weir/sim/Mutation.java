@@ -32,6 +32,9 @@ record Mutation(
     private static final String FORWARDING =
             "broker-services/src/main/java/dev/weir/broker/produce/core/";
 
+    private static final String TRANSACTION =
+            "broker-services/src/main/java/dev/weir/broker/transaction/core/";
+    private static final String LOG = "log-engine/src/main/java/dev/weir/log/";
     private static final String CLIENT = "client/src/main/java/dev/weir/client/core/";
 
     private static final String CONTROLLER =
@@ -62,6 +65,20 @@ record Mutation(
     static Mutation inCoordinator(
             String name, String invariants, String type, String original, String replacement) {
         return new Mutation(name, invariants, COORDINATOR + type + ".java", original, replacement);
+    }
+
+    /// Returns a mutation of the transaction coordinator.
+    static Mutation inTransaction(
+            String name, String invariants, String type, String original, String replacement) {
+        return new Mutation(name, invariants, TRANSACTION + type + ".java", original, replacement);
+    }
+
+    /// Returns a mutation of the log engine.
+    ///
+    /// @param type the path of the class below `dev/weir/log`
+    static Mutation inLog(
+            String name, String invariants, String type, String original, String replacement) {
+        return new Mutation(name, invariants, LOG + type + ".java", original, replacement);
     }
 
     /// Returns a mutation of the client core.

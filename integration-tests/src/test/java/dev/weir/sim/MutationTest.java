@@ -52,12 +52,14 @@ class MutationTest {
             search.accept(SimulationScenario.FORWARDING, ForwardingMutations.QUICK);
             search.accept(SimulationScenario.SEARCHES, LeaderSearchMutations.QUICK);
             search.accept(SimulationScenario.VOTERS, VoterMutations.QUICK);
+            search.accept(SimulationScenario.TRANSACTIONS, TransactionMutations.QUICK);
             if (IS_ALL) {
                 search.accept(SimulationScenario.CLUSTER, ClusterMutations.RARE);
 
                 search.accept(SimulationScenario.GROUPS, GroupMutations.RARE);
                 search.accept(SimulationScenario.FORWARDING, ForwardingMutations.RARE);
                 search.accept(SimulationScenario.VOTERS, VoterMutations.RARE);
+                search.accept(SimulationScenario.TRANSACTIONS, TransactionMutations.RARE);
             }
         }
 
@@ -73,7 +75,8 @@ class MutationTest {
                                         ClusterMutations.RARE,
                                         GroupMutations.RARE,
                                         ForwardingMutations.RARE,
-                                        VoterMutations.RARE)
+                                        VoterMutations.RARE,
+                                        TransactionMutations.RARE)
                                 .flatMap(List::stream))
                 .allSatisfy(MutatedClassLoader::of);
     }

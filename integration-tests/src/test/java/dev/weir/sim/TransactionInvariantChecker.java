@@ -459,7 +459,9 @@ final class TransactionInvariantChecker {
         var before = history.state;
         var state = record instanceof TransactionRecord.StateSaved(var saved) ? saved : null;
         history.state = state;
-        if (state != null && state.previousProducerId() < 0) {
+        if (state == null) {
+            history.expiredProducerId = Long.MAX_VALUE;
+        } else if (state.previousProducerId() < 0) {
             // The id is new. Its last state may have expired before it was written.
             history.expiredProducerId = state.identity().producerId() - 1;
         }
