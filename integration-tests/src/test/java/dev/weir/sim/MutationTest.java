@@ -29,6 +29,10 @@ class MutationTest {
     /// rare events.
     private static final long MAX_CHEAP_SEEDS = 10_000;
 
+    /// Some bugs in transactions occur in about one seed of a hundred. They are searched for only
+    /// if a change has invalidated their likely seed.
+    private static final long MAX_TRANSACTION_SEEDS = 2_000;
+
     @Test
     @Tag("long")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
@@ -87,7 +91,12 @@ class MutationTest {
             var startNs = System.nanoTime();
             boolean isCheap =
                     scenario == SimulationScenario.CLASSIC || scenario == SimulationScenario.VOTERS;
-            long maxSeeds = isCheap ? MAX_CHEAP_SEEDS : MAX_SEEDS;
+            long maxSeeds =
+                    isCheap
+                            ? MAX_CHEAP_SEEDS
+                            : scenario == SimulationScenario.TRANSACTIONS
+                                    ? MAX_TRANSACTION_SEEDS
+                                    : MAX_SEEDS;
             var found = MutatedClassLoader.of(mutation).firstViolation(scenario, maxSeeds);
             var line =
                     "mutation: "

@@ -237,6 +237,9 @@ final class SimTransactionalProducer {
         boolean isCommit = result.isComplete() && !simulation.isFaulty(200);
         if (isCommit && protocol != Protocol.LEGACY) {
             prepared = Optional.of(transaction);
+            if (simulation.isFaulty(30)) {
+                later(engine.nextInt(10), application::crash);
+            }
         }
         int pauseMs =
                 simulation.isFaulty(100)
