@@ -10,6 +10,7 @@ import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -73,6 +74,10 @@ public final class Consumer implements AutoCloseable {
 
     /// The partitions in [#withoutPosition] that are paused. The seek pauses them in the reader.
     private final Set<TopicPartition> pausedWithoutPosition = new HashSet<>();
+
+    /// The latest offset that was passed to a transaction, for each assigned or last revoked
+    /// partition.
+    private final Map<GroupTopicPartition, Long> transactionalOffsets = new HashMap<>();
 
     private final AtomicBoolean isWakeupRequested = new AtomicBoolean();
     private final ConsumerStats stats = new ConsumerStats();
@@ -276,6 +281,7 @@ public final class Consumer implements AutoCloseable {
         if (member == null) {
             throw GroupMemberMessages.fenced(List.copyOf(offsets.keySet()));
         }
+        transactionalOffsets.putAll(groupOffsets);
         return GroupMemberMessages.transactionOffsets(config.groupId(), member, groupOffsets);
     }
 
@@ -514,6 +520,7 @@ public final class Consumer implements AutoCloseable {
         if (!change.lost().isEmpty()) {
             var topicPartitions = topicPartitions(change.lost());
             stats.lostPartitions.add(topicPartitions.size());
+            transactionalOffsets.clear();
             topicPartitions.forEach(this::stopPartition);
             notifyListener("onPartitionsLost", topicPartitions, listener::onPartitionsLost);
         }
@@ -524,6 +531,7 @@ public final class Consumer implements AutoCloseable {
             if (isAutoCommit) {
                 logFailure(membership.commit(positions(topicPartitions)));
             }
+            transactionalOffsets.keySet().retainAll(Set.copyOf(assigned.values()));
             topicPartitions.forEach(this::stopPartition);
             membership.onPartitionsReleased();
         }
@@ -544,6 +552,19 @@ public final class Consumer implements AutoCloseable {
         if (rejection != null) {
             throw rejection;
         }
+        if (change.added().entrySet().stream().anyMatch(this::precedesTransaction)) {
+            // The assignment of a new member waits for the outcomes of the group's transactions.
+            rejoin(GroupMemberMessages.fenced(List.copyOf(assigned.keySet())));
+            applyAssignmentChange();
+        }
+    }
+
+    /// Returns whether a partition has returned with an offset below that of this member's last
+    /// transaction. The assignment may be older than the commit, so its offset is not safe to
+    /// resume at.
+    private boolean precedesTransaction(Map.Entry<GroupTopicPartition, OptionalLong> added) {
+        var sent = transactionalOffsets.get(added.getKey());
+        return sent != null && added.getValue().orElse(-1) < sent;
     }
 
     /// Starts reading a newly assigned partition.

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Duration;
 import java.util.Arrays;
@@ -140,6 +141,27 @@ class ConsumerTransformTest {
 
         coordinator.interrupt();
         assertThat(calls).hasValue(PARTITIONS * RECORDS / PER_BATCH);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {PER_BATCH, RECORDS})
+    void partitionThatReturnsResumesAfterTheLastTransaction(long assignedOffset) {
+        transformAll(this::copy, ProducerConfig.DEFAULT);
+        group.assign(1, 2);
+        while (consumer.assignment().size() == PARTITIONS) {
+            assertThat(consumer.poll(Duration.ofMillis(5))).isEmpty();
+        }
+
+        // When the assignment is made before the group has learned of the commit, or after it
+        group.committed.put(0, assignedOffset);
+        group.assign(0, 1, 2);
+        group.committed.put(0, (long) RECORDS);
+        while (consumer.assignment().size() < PARTITIONS) {
+            assertThat(consumer.poll(Duration.ofMillis(5))).isEmpty();
+        }
+
+        assertThat(consumer.position(new TopicPartition("t", 0))).hasValue(RECORDS);
+        assertThat(group.joins).hasSize(assignedOffset < RECORDS ? 2 : 1);
     }
 
     @Test

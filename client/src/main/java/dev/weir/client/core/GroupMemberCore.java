@@ -257,6 +257,11 @@ public final class GroupMemberCore<C> {
     /// Reports that the consumer has stopped reading the partitions that the last [#pollChange]
     /// revoked, and has submitted its final commits for them.
     public List<GroupMemberEffect<C>> onPartitionsReleased(long nowNs) {
+        if (latestAssignment != null
+                && revoking.stream().anyMatch(latestAssignment.partitions()::containsKey)) {
+            // The partition returned while it was still owned, which did not look like a change.
+            effects.add(new GroupMemberEffect.AssignmentChanged<>());
+        }
         revoking.forEach(owned::remove);
         revoking = List.of();
         return advance(nowNs);

@@ -188,6 +188,19 @@ class GroupMemberCoreTest {
     }
 
     @Test
+    void partitionThatReturnsBeforeItsReleaseIsReportedAsAChange() {
+        joined(A);
+        join(2);
+        member.pollChange();
+        join(3, A);
+        effects.clear();
+
+        collect(member.onPartitionsReleased(nowNs));
+
+        assertThat(effects).contains(new AssignmentChanged<>());
+    }
+
+    @Test
     void reassignedPartitionResumesAtOtherMembersCommit() {
         joined(A);
         commit(100, "mine");

@@ -13,11 +13,9 @@ import dev.weir.client.TopicPartition;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -29,10 +27,6 @@ import java.util.function.Supplier;
 final class ConsumeResults {
 
     private final Supplier<ResultCommitter> newCommitter;
-
-    /// The latest offset that a transaction has had for each partition. Used on the stream's
-    /// thread.
-    private final Map<TopicPartition, Long> committed = new HashMap<>();
 
     // Guarded by `this`.
     private @Nullable ResultCommitter committer;
@@ -119,22 +113,10 @@ final class ConsumeResults {
             Consumer member, long deliveryId, Map<TopicPartition, Long> offsets) {
         try {
             var request = TransactMessages.offsets(member.transactionOffsets(offsets));
-            committed.putAll(offsets);
             return committer().orElseThrow().commit(deliveryId, request).exceptionally(_ -> null);
         } catch (ClientException e) {
             abort(String.valueOf(e.getMessage()));
             return CompletableFuture.completedFuture(null);
-        }
-    }
-
-    /// Checks the positions of newly assigned partitions. A partition that returns to this member
-    /// during its revocation has the offset from before the last transaction.
-    void onAssigned(Consumer member, Set<TopicPartition> partitions) {
-        for (var partition : partitions) {
-            var offset = committed.remove(partition);
-            if (offset != null && member.position(partition).orElse(-1) < offset) {
-                abort(partition + " was assigned again with an older offset");
-            }
         }
     }
 

@@ -455,14 +455,9 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         @Override
         public void onPartitionsAssigned(Set<TopicPartition> partitions) {
             var member = consumer;
-            if (member == null) {
-                return;
-            }
-            if (isPaused) {
+            if (member != null && isPaused) {
                 member.pause(partitions);
             }
-            results.onAssigned(member, partitions);
-            wakeIfFailed();
         }
 
         @Override
@@ -492,13 +487,8 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
             if (unprocessed.removeIf(each -> partitions.contains(each.partition()))) {
                 results.abort("a partition was reassigned before its deliveries had a result");
             }
-            wakeIfFailed();
-        }
-
-        /// Ends the poll that has called the listener.
-        private void wakeIfFailed() {
             if (results.failure().isPresent()) {
-                wake();
+                wake(); // Ends the poll that has called the listener.
             }
         }
     }
