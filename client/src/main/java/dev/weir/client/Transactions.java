@@ -70,14 +70,13 @@ public final class Transactions implements AutoCloseable {
     /// that may have committed is never repeated: if the response to a commit is lost, the client
     /// reconnects and asks for the outcome.
     ///
-    /// After an exception, the transaction has not committed, except after `OutcomeUnknown`, and
-    /// `PRODUCER_FENCED` if the other instance started while the commit was under way. That
-    /// instance sees the outcome. This object stays usable unless it is fenced or closed.
+    /// After any exception but `OutcomeUnknown`, the transaction has not committed. This object
+    /// stays usable unless it is fenced or closed.
     ///
     /// @throws E if the body throws it
     /// @throws ClientException.OutcomeUnknown if the transaction may have committed, because no
-    ///   node told its outcome within [ProducerConfig#deliveryTimeout] or the thread was
-    ///   interrupted during the commit
+    ///   node told its outcome within [ProducerConfig#deliveryTimeout], or this instance was fenced
+    ///   or the thread interrupted during the commit
     /// @throws ClientException `TRANSACTION_ABORTED` if the retry timeout expired or the thread was
     ///   interrupted, `PRODUCER_FENCED` if another instance has started with the transactional id,
     ///   or the permanent error of a record or an offset

@@ -51,9 +51,15 @@ final class CallerBackend implements TransactionBackend {
     }
 
     @Override
-    public CompletableFuture<TransactionResult.Ended> end(
-            String transactionalId, ProducerIdentity producer, boolean isCommit) {
-        return services.transactions().end(transactionalId, producer, isCommit, caller);
+    public CompletableFuture<TransactionResult.Ended> commit(
+            String transactionalId, ProducerIdentity producer, Runnable onAttempt) {
+        return services.transactions().end(transactionalId, producer, true, caller, onAttempt);
+    }
+
+    @Override
+    public CompletableFuture<TransactionResult.Ended> abort(
+            String transactionalId, ProducerIdentity producer) {
+        return services.transactions().end(transactionalId, producer, false, caller);
     }
 
     @Override

@@ -20,9 +20,15 @@ interface TransactionBackend extends AutoCloseable {
     /// Returns the identity of the first transaction.
     CompletableFuture<ProducerIdentity> init(SessionRequest.Start start);
 
-    /// Decides a transaction, or returns its outcome if it has ended. Idempotent.
-    CompletableFuture<TransactionResult.Ended> end(
-            String transactionalId, ProducerIdentity producer, boolean isCommit);
+    /// Commits a transaction, or returns its outcome if it has ended. Idempotent.
+    ///
+    /// @param onAttempt runs each time the request is sent to a coordinator
+    CompletableFuture<TransactionResult.Ended> commit(
+            String transactionalId, ProducerIdentity producer, Runnable onAttempt);
+
+    /// Aborts a transaction, or returns its outcome if it has ended. Idempotent.
+    CompletableFuture<TransactionResult.Ended> abort(
+            String transactionalId, ProducerIdentity producer);
 
     /// Checks that the client may write with a transactional id.
     void authorize(String transactionalId);

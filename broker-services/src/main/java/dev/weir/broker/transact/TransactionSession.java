@@ -13,6 +13,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -221,8 +222,13 @@ public final class TransactionSession {
             abort(current, Optional.of(abortCause(Failures.toError("the transaction", failure))));
             return;
         }
+        var attempts = new AtomicInteger();
         decide(
-                () -> backend.end(current.transactionalId(), current.producer(), true),
+                () ->
+                        backend.commit(
+                                current.transactionalId(),
+                                current.producer(),
+                                attempts::incrementAndGet),
                 ended -> {
                     if (ended.isCommitted()) {
                         begin(current.transactionalId(), ended.next());
@@ -232,13 +238,30 @@ public final class TransactionSession {
                         onAborted(current, Optional.of(abortedByCoordinator()));
                     }
                 },
-                error -> onEndFailed(current, error, Optional.of(aborted(error))));
+                error -> onCommitFailed(current, error, attempts.get() > 1));
+    }
+
+    /// An earlier attempt may have committed the transaction. The coordinator forgets that when a
+    /// successor ends a transaction or the id expires, so its error does not prove an abort.
+    private void onCommitFailed(SessionTransaction current, ApiError error, boolean wasRetried) {
+        boolean isForgotten =
+                error.reason() == ErrorReason.PRODUCER_FENCED
+                        || error.reason() == ErrorReason.UNKNOWN_TRANSACTIONAL_ID;
+        if (wasRetried && isForgotten) {
+            fail(
+                    ApiError.of(
+                            ErrorReason.OUTCOME_UNKNOWN,
+                            "the commit got no response, and its outcome is no longer known: "
+                                    + error.message()));
+        } else {
+            onEndFailed(current, error, Optional.of(aborted(error)));
+        }
     }
 
     private void abort(SessionTransaction current, Optional<ApiError> cause) {
         current.cancel();
         decide(
-                () -> backend.end(current.transactionalId(), current.producer(), false),
+                () -> backend.abort(current.transactionalId(), current.producer()),
                 ended -> {
                     if (ended.isCommitted()) {
                         fail(
@@ -306,7 +329,7 @@ public final class TransactionSession {
                 () -> {
                     backend.authorize(id);
                     return backend.abandon(id, repeat.producer())
-                            .thenCompose(_ -> backend.end(id, repeat.producer(), true));
+                            .thenCompose(_ -> backend.commit(id, repeat.producer(), () -> {}));
                 },
                 ended -> {
                     var error = ended.isCommitted() ? null : abortedByCoordinator();

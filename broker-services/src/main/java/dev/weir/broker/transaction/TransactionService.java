@@ -101,13 +101,31 @@ public final class TransactionService {
     /// @return the actual outcome, which is durable, and the identity of the next transaction
     public CompletableFuture<TransactionResult.Ended> end(
             String id, ProducerIdentity identity, boolean isCommit, RequestContext caller) {
+        return end(id, identity, isCommit, caller, () -> {});
+    }
+
+    /// Like [#end(String, ProducerIdentity, boolean, RequestContext)], and runs `onAttempt`, on any
+    /// thread, each time the request is sent to a coordinator. An error describes only the last
+    /// attempt.
+    public CompletableFuture<TransactionResult.Ended> end(
+            String id,
+            ProducerIdentity identity,
+            boolean isCommit,
+            RequestContext caller,
+            Runnable onAttempt) {
         return call(
                 id,
                 Operation.WRITE,
                 caller,
                 LeaderRequest.of(
-                        () -> local.end(id, identity, isCommit, true, NO_CONNECTION, caller),
-                        (nodeId, context) -> remote.end(nodeId, context, id, identity, isCommit)));
+                        () -> {
+                            onAttempt.run();
+                            return local.end(id, identity, isCommit, true, NO_CONNECTION, caller);
+                        },
+                        (nodeId, context) -> {
+                            onAttempt.run();
+                            return remote.end(nodeId, context, id, identity, isCommit);
+                        }));
     }
 
     /// Aborts the transaction of a stream that has broken, unless it has ended. The application may

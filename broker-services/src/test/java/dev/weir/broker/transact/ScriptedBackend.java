@@ -134,11 +134,15 @@ final class ScriptedBackend implements TransactionBackend, LeaderRouter.Schedule
     }
 
     @Override
-    public CompletableFuture<TransactionResult.Ended> end(
-            String id, ProducerIdentity producer, boolean isCommit) {
-        return call(
-                (isCommit ? "commit e" : "abort e") + producer.epoch(),
-                TransactionResult.Ended.class);
+    public CompletableFuture<TransactionResult.Ended> commit(
+            String id, ProducerIdentity producer, Runnable onAttempt) {
+        onAttempt.run();
+        return call("commit e" + producer.epoch(), TransactionResult.Ended.class);
+    }
+
+    @Override
+    public CompletableFuture<TransactionResult.Ended> abort(String id, ProducerIdentity producer) {
+        return call("abort e" + producer.epoch(), TransactionResult.Ended.class);
     }
 
     @Override

@@ -15,6 +15,8 @@ import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.replica.core.ProducerIdentity;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -172,15 +174,26 @@ class TransactionSessionTest implements TransactionSession.Listener {
     }
 
     @Test
-    void commitIsRetriedWhileTheCoordinatorChangesAndEndsTheSessionIfFenced() {
+    void fencedCommitEndsTheSession() {
+        start();
+        send(COMMIT);
+
+        backend.fail("commit e0", ErrorReason.PRODUCER_FENCED);
+
+        assertThat(responses).containsExactly("closed PRODUCER_FENCED");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PRODUCER_FENCED", "UNKNOWN_TRANSACTIONAL_ID"})
+    void retriedCommitThatTheCoordinatorHasForgottenHasAnUnknownOutcome(ErrorReason reason) {
         start();
         send(COMMIT);
 
         backend.fail("commit e0", ErrorReason.NOT_COORDINATOR);
         backend.runTimers();
-        backend.fail("commit e0", ErrorReason.PRODUCER_FENCED);
+        backend.fail("commit e0", reason);
 
-        assertThat(responses).containsExactly("closed PRODUCER_FENCED");
+        assertThat(responses).containsExactly("closed OUTCOME_UNKNOWN");
     }
 
     @Test
