@@ -227,6 +227,8 @@ class TransactionServiceTest {
         producer.write("orders", 2, "repeated");
         assertThat(producer.end(true)).isTrue();
         awaitState("billing-3", "committed");
+        assertThat(run("transaction abort billing-3").err()).contains("has no open transaction");
+        assertThat(producer.end(true)).isTrue();
         assertThat(node.node().scrapeMetrics())
                 .containsPattern("weir_transaction_commits_total [1-9]")
                 .containsPattern("weir_transaction_aborts_total [1-9]");

@@ -139,20 +139,24 @@ public final class TransactionService {
     /// Aborts the current transaction of a transactional id for an operator, without fencing its
     /// application. The caller needs `WRITE` on the id.
     ///
-    /// @return the identity of the aborted transaction; empty if there was none, or it ended first
+    /// @return the identity of the aborted transaction; empty if none was reported open, or it
+    ///   ended first
     public CompletableFuture<Optional<ProducerIdentity>> abortCurrent(
             String id, RequestContext caller) {
         return local.authorize(id, Operation.WRITE, caller)
                 .thenCompose(_ -> describe(id, self().withDeadline(caller.deadlineMs())))
-                .thenApply(TransactionDetails::identity)
-                .thenCompose(
-                        identity ->
-                                abort(id, identity, DecisionCause.OPERATOR, caller)
-                                        .thenApply(
-                                                isAborted ->
-                                                        isAborted
-                                                                ? Optional.of(identity)
-                                                                : Optional.empty()));
+                .thenCompose(found -> abortIfOpen(found, caller));
+    }
+
+    /// Ending the epoch of an idle application would abort its next transaction.
+    private CompletableFuture<Optional<ProducerIdentity>> abortIfOpen(
+            TransactionDetails found, RequestContext caller) {
+        if (found.state() != TransactionDetails.State.OPEN) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        return abort(found.transactionalId(), found.identity(), DecisionCause.OPERATOR, caller)
+                .thenApply(
+                        isAborted -> isAborted ? Optional.of(found.identity()) : Optional.empty());
     }
 
     /// Aborts the transaction with this identity for an operator, who needs `ALTER` on the cluster,
