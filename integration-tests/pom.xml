@@ -189,7 +189,7 @@
       <!-- Tests the examples in every language; see the profile of the same name in the root pom. -->
       <id>examples</id>
       <properties>
-        <it.test>ExamplesIT,SameDecisionsIT</it.test>
+        <it.test>ExamplesIT,SameDecisionsIT,TransactionExamplesIT,ClientTransactionsIT#example*</it.test>
         <weir.it.excludedGroups/>
       </properties>
     </profile>

@@ -62,6 +62,7 @@ class ClientTransactionsIT {
     }
 
     @Test
+    @Tag("manual")
     void runAndTransformAreExactlyOnceWhileNodesFailAndMembersChange() {
         // Given an application that writes each number to every partition, and a group that copies
         cluster.createTopic(client, "numbers", PARTITIONS);
@@ -157,6 +158,7 @@ class ClientTransactionsIT {
     }
 
     @Test
+    @Tag("examples")
     void exampleTransfersAndBills() throws Exception {
         cluster.createTopic(client, "accounts", 1);
         cluster.createTopic(client, "invoices", 1);
