@@ -31,7 +31,7 @@ final class TransactionMutations {
                                     "ProducerParticipation",
                                     "next.epoch() < minEpoch",
                                     "false")
-                            .withLikelySeed(12),
+                            .withLikelySeed(5),
                     // Redpanda 6018.
                     new Mutation(
                                     "a transactional batch is acknowledged before it is replicated",
@@ -39,7 +39,7 @@ final class TransactionMutations {
                                     "replica-engine/src/main/java/dev/weir/replica/shell/LocalPartition.java",
                                     "command.acks() != Acks.ALL",
                                     "false")
-                            .withLikelySeed(4),
+                            .withLikelySeed(3),
                     // Redpanda 10669.
                     inTransaction(
                                     "a deposed coordinator responds from its outdated state",
@@ -47,7 +47,7 @@ final class TransactionMutations {
                                     "ShardContext",
                                     "needsProof && records.isEmpty()",
                                     "false")
-                            .withLikelySeed(64),
+                            .withLikelySeed(33),
                     // KAFKA-18575.
                     inReplica(
                                     "a batch of the next transaction is appended before the marker",
@@ -55,7 +55,7 @@ final class TransactionMutations {
                                     "ProducerParticipation",
                                     "next.epoch() > minEpoch",
                                     "false")
-                            .withLikelySeed(4),
+                            .withLikelySeed(2),
                     // KAFKA-18660.
                     inTransaction(
                                     "the producer id stays when its epochs have run out",
@@ -71,7 +71,7 @@ final class TransactionMutations {
                                     "TransactionalIdCoordinator",
                                     "Optional.of(lastEnd)",
                                     "Optional.<LastEnd>empty()")
-                            .withLikelySeed(3),
+                            .withLikelySeed(2),
                     // For KAFKA-9666. A fence that cannot be written is discarded with its shard,
                     // so only a lost response can leave a client behind.
                     inTransaction(
@@ -80,7 +80,7 @@ final class TransactionMutations {
                                     "TransactionalIdCoordinator",
                                     "isBehind && !state.isEarlierIdentityOfInstance(previous)",
                                     "isBehind && true")
-                            .withLikelySeed(13),
+                            .withLikelySeed(3),
                     // For kop 1412. There is no pending state apart from the append in flight.
                     inCoordinator(
                                     "a rejected append of the coordinator stays pending",
@@ -88,7 +88,7 @@ final class TransactionMutations {
                                     "CoordinatorLog",
                                     "runAfter(RETRY_MS, () -> appendFrom(records, from));",
                                     "runAfter(RETRY_MS, () -> {});")
-                            .withLikelySeed(6),
+                            .withLikelySeed(2),
                     // KAFKA-9144.
                     inLog(
                                     "a producer with an open transaction expires",
@@ -96,7 +96,7 @@ final class TransactionMutations {
                                     "producer/ProducerStates",
                                     "EXPIRATION_MS && openTransaction(producerId).isEmpty()",
                                     "EXPIRATION_MS && true")
-                            .withLikelySeed(12),
+                            .withLikelySeed(9),
                     // Redpanda 30003.
                     inLog(
                                     "a snapshot omits the open transactions",
@@ -108,7 +108,7 @@ final class TransactionMutations {
                     // Redpanda 10671.
                     inLog(
                                     "a marker above the high watermark makes its transaction"
-                                            + " stable",
+                                        + " stable",
                                     "X3 X2",
                                     "producer/TransactionStates",
                                     "transaction.markerOffset() < limitOffset",
@@ -122,7 +122,7 @@ final class TransactionMutations {
                                     "producer/ProducerStates",
                                     "endOffset <= transactions.lastChangeOffset()",
                                     "false")
-                            .withLikelySeed(10),
+                            .withLikelySeed(33),
                     // KAFKA-5196.
                     inLog(
                                     "an aborted record replaces the committed one",
@@ -134,7 +134,7 @@ final class TransactionMutations {
                     // For KAFKA-8351. A pass uses one index for all segments.
                     inLog(
                                     "compaction forgets an aborted transaction after its first"
-                                            + " batch",
+                                        + " batch",
                                     "X2 X9",
                                     "compaction/CompactionTask",
                                     "parameters.aborted().orElse(AbortedIndex.EMPTY).contains(batch)",
@@ -150,11 +150,11 @@ final class TransactionMutations {
                                     "compaction/CompactionTask",
                                     "new Pass(scannedEndOffset",
                                     "new Pass(parameters.segments().getLast().endOffset()")
-                            .withLikelySeed(29),
+                            .withLikelySeed(72),
                     // KAFKA-17507.
                     inCoordinator(
                                     "a group acknowledges an outcome before its offsets are"
-                                            + " committed",
+                                        + " committed",
                                     "X1 X6",
                                     "ShardRuntime",
                                     "inFlight = result;",
@@ -178,28 +178,28 @@ final class TransactionMutations {
                                     "Group",
                                     "!hasPendingOffsets() && time.mayExpire()",
                                     "true && time.mayExpire()")
-                            .withLikelySeed(62),
+                            .withLikelySeed(5),
                     // Redpanda 31483.
                     inGroup(
                                     "the offset that was sent last wins, not the one whose commit"
-                                            + " ends last",
+                                        + " ends last",
                                     "X1",
                                     "TransactionalOffsets",
                                     "var offset = isCommit",
                                     "var offset = isCommit &&"
-                                            + " contents.offsets().getOrDefault(partition,"
-                                            + " pending.offset()).committedAtMs() <="
-                                            + " pending.offset().committedAtMs()")
+                                        + " contents.offsets().getOrDefault(partition,"
+                                        + " pending.offset()).committedAtMs() <="
+                                        + " pending.offset().committedAtMs()")
                             .withLikelySeed(4),
                     // KIP-447.
                     inGroup(
                                     "a partition with a pending offset is assigned to its next"
-                                            + " member",
+                                        + " member",
                                     "X6",
                                     "AssignmentReconciler",
                                     "!contents.isPending(partition)",
                                     "true")
-                            .withLikelySeed(7),
+                            .withLikelySeed(44),
                     // Redpanda 18248. In the current protocol, a transaction without batches has no
                     // state.
                     inTransaction(
@@ -214,10 +214,10 @@ final class TransactionMutations {
                                     "X1 H",
                                     "ParticipantSet",
                                     "participant.registration.compareTo(message.registration()) >"
-                                            + " 0",
+                                        + " 0",
                                     "participant.registration.leaderEpoch() >"
-                                            + " message.registration().leaderEpoch()")
-                            .withLikelySeed(2),
+                                        + " message.registration().leaderEpoch()")
+                            .withLikelySeed(6),
                     inTransaction(
                                     "an initialization does not wait for earlier outcomes",
                                     "S",
@@ -231,7 +231,7 @@ final class TransactionMutations {
                                     "ReplicaStateSnapshot",
                                     "&& areTransactionsRecovered",
                                     "&& true")
-                            .withLikelySeed(96),
+                            .withLikelySeed(21),
                     inCoordinator(
                                     "participants receive outcomes that are not committed yet",
                                     "X1 X2 X4",
@@ -261,7 +261,7 @@ final class TransactionMutations {
                                     "LogCleanupPlanner",
                                     "producers.stableOffset(limitOffset)",
                                     "limitOffset")
-                            .withLikelySeed(2),
+                            .withLikelySeed(5),
                     inTransaction(
                                     "a delayed EndTxn of a legacy client ends its next transaction",
                                     "X1 X2 X4",
@@ -271,12 +271,12 @@ final class TransactionMutations {
                             .withLikelySeed(54),
                     inTransaction(
                                     "a legacy transaction begins before the last outcome is"
-                                            + " acknowledged",
+                                        + " acknowledged",
                                     "X8 X1 X2",
                                     "TransactionalIdCoordinator",
                                     "} else if (state.outcomes().isEmpty()) { addParticipants",
                                     "} else if (true) { addParticipants")
-                            .withLikelySeed(21),
+                            .withLikelySeed(3),
                     inTransaction(
                                     "a new producer id starts at epoch 0",
                                     "K",
@@ -297,7 +297,7 @@ final class TransactionMutations {
                                     "ProducerParticipation",
                                     "!(isCurrentId && run.isCommitted()",
                                     "!(true && run.isCommitted()")
-                            .withLikelySeed(9),
+                            .withLikelySeed(10),
                     inTransaction(
                                     "an instance that was fenced can initialize again",
                                     "X5 H",
