@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.log.producer.ProducerStates;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -150,6 +151,23 @@ class TransactionalLogTest {
 
         assertThat(replica.log.producers().openTransactions()).isEmpty();
         assertThat(replica.lastStableOffset()).isEqualTo(first);
+    }
+
+    @Test
+    void truncationOfAllTrackedBatchesKeepsTheSequenceOfAnOpenTransaction() {
+        replica.write(1, 0, 0, "a");
+        replica.commit(1, 1);
+        long kept = replica.write(1, 1, 0, "a");
+        for (int sequence = 1; sequence <= ProducerStates.MAX_BATCHES; sequence++) {
+            replica.write(1, 1, sequence, "a");
+        }
+
+        replica.log.truncateTo(kept + 1);
+
+        assertThat(replica.log.checkSequence(1, (short) 1, 0, 1, 0))
+                .isInstanceOf(SequenceCheck.Duplicate.class);
+        assertThat(replica.log.checkSequence(1, (short) 1, 1, 1, 0))
+                .isEqualTo(new SequenceCheck.InOrder());
     }
 
     @Test

@@ -365,8 +365,8 @@ public final class ProducerStates {
         var uncertain = false;
         for (var iterator = states.values().iterator(); iterator.hasNext(); ) {
             var state = iterator.next();
-            state.batches.removeIf(batch -> batch.lastOffset() >= endOffset);
-            if (state.batches.isEmpty() && state.markerOffset < 0) {
+            if (state.batches.removeIf(batch -> batch.lastOffset() >= endOffset)
+                    && state.batches.isEmpty()) {
                 iterator.remove();
                 uncertain = true;
             }
