@@ -19,6 +19,8 @@ import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.cli.CliRunResult;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.record.EndMarker;
+import dev.weir.record.RecordBatch;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -27,6 +29,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -108,8 +113,13 @@ class TransactionClusterTest {
         cluster.createTopic("moved", 2);
         var committing = producer(1, "committing");
         var aborting = producer(1, "aborting");
-        committing.write("moved", 0, "before");
         aborting.write("moved", 0, "aborted");
+        assertThat(aborting.end(false)).isFalse();
+        committing.write("moved", 0, "first");
+        assertThat(committing.end(true)).isTrue();
+        awaitCommitted("moved", 0, "first");
+        aborting.write("moved", 0, "aborted");
+        committing.write("moved", 0, "before");
         cluster.startObserver(4, directory.resolve("observer"));
 
         // Each leader is demoted and loses its replica in one reassignment (KAFKA-9235).
@@ -123,9 +133,13 @@ class TransactionClusterTest {
         }
         var _ = client.admin().reassignments().reassign(targets, false);
         awaitReassignments();
+        // The new replica has learned of all four transactions from the copied log alone.
+        assertThat(leaderOf(partitions.getFirst())).isEqualTo(4);
+        awaitReadable(4, "moved", 4, "first");
         committing.write("moved", 0, "reassigned");
         committing.write("moved", 1, "reassigned");
         assertThat(aborting.end(false)).isFalse();
+        awaitReadable(4, "moved", 5, "first");
         aborting.write("moved", 1, "aborted");
 
         assertThat(client.admin().listTransactions())
@@ -137,7 +151,7 @@ class TransactionClusterTest {
         assertThat(committing.end(true)).isTrue();
         assertThat(aborting.end(false)).isFalse();
 
-        awaitCommitted("moved", 0, "before", "reassigned");
+        awaitCommitted("moved", 0, "first", "before", "reassigned");
         awaitCommitted("moved", 1, "reassigned");
     }
 
@@ -179,6 +193,62 @@ class TransactionClusterTest {
         for (int partition = 0; partition < 3; partition++) {
             awaitCommitted("restarted", partition, "first", "second");
         }
+    }
+
+    @Test
+    void logWithAnUnreadableMarkerIsReplicatedAgain() throws IOException {
+        cluster.createTopic("damaged", 1);
+        var partition = new TopicPartition("damaged", 0);
+        var producer = producer(1, "damaged");
+        producer.write("damaged", 0, "aborted");
+        assertThat(producer.end(false)).isFalse();
+        producer.write("damaged", 0, "committed");
+        assertThat(producer.end(true)).isTrue();
+        awaitCommitted("damaged", 0, "committed");
+        int follower = leaderOf(partition) == 2 ? 3 : 2;
+        var topicId = client.admin().describeTopic("damaged").id();
+        var name = topicId.replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5") + "-0";
+        var data = directory.resolve("node-" + follower);
+
+        cluster.stop(follower);
+        try {
+            // The log is too small for a snapshot, so recovery needs its markers.
+            var segment = data.resolve(name).resolve("00000000000000000000.log");
+            var bytes = Files.readAllBytes(segment);
+            int firstBatchBytes = RecordBatch.at(ByteBuffer.wrap(bytes), 0).sizeBytes();
+            bytes[firstBatchBytes + EndMarker.SIZE_BYTES - 9] ^= (byte) 0xff;
+            Files.write(segment, bytes);
+        } finally {
+            cluster.start(follower);
+        }
+        var _ =
+                client.admin()
+                        .reassignments()
+                        .reassign(Map.of(partition, List.of(follower)), false);
+        awaitReassignments();
+
+        awaitReadable(follower, "damaged", 4, "committed");
+        try (var entries = Files.list(data)) {
+            assertThat(entries.map(entry -> entry.getFileName().toString()))
+                    .anyMatch(each -> each.startsWith(name) && each.endsWith(".damaged"));
+        }
+    }
+
+    /// Waits until one read of partition 0 has this last stable offset and exactly these values.
+    private static void awaitReadable(
+            int nodeId, String topic, long lastStableOffset, String... values) {
+        var request = ReadRequest.newBuilder();
+        request.getTopicBuilder().setName(topic);
+        request.getStartBuilder().setOffset(0);
+        var stub = FetchServiceGrpc.newBlockingStub(cluster.channel(nodeId));
+        eventually(
+                () -> {
+                    var response = stub.read(request.build());
+                    assertThat(response.getLastStableOffset()).isEqualTo(lastStableOffset);
+                    assertThat(response.getRecordsList())
+                            .extracting(each -> each.getValue().toString(UTF_8))
+                            .containsExactly(values);
+                });
     }
 
     /// Returns an id whose partition of the coordinator's topic prefers this node as its leader.
