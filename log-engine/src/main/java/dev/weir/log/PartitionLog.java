@@ -75,7 +75,7 @@ public final class PartitionLog implements AutoCloseable {
         this.log = new SegmentedLog(directory, partition, opening, config, lifecycle, startState);
         this.cleaner = new LogCleanupPlanner(log, startState, lifecycle, files);
         this.reader = new LogReader(path, files.context(), log::segments);
-        this.scrub = new LogScrubber(files, log::segments);
+        this.scrub = new LogScrubber(files, log::segments, log::aborted);
     }
 
     /// Opens and recovers a partition's log. Blocks on disk I/O; all recovered data is durable on
@@ -287,6 +287,12 @@ public final class PartitionLog implements AutoCloseable {
     /// batches are gone, but a slice that was read earlier still contains those batches.
     public AbortedIndex abortedIndex() {
         return log.aborted();
+    }
+
+    /// Puts the result of [LogScrubber#rebuildAbortedIndex] into use. Performs no I/O; the new
+    /// chunks stay on the heap until the next producer snapshot is written.
+    public void installRebuiltAbortedIndex() {
+        log.installRebuiltChunks();
     }
 
     /// Returns the producer state at the log start offset, encoded by

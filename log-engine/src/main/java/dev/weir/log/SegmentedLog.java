@@ -591,6 +591,16 @@ final class SegmentedLog {
         publishTrimmedIndex();
     }
 
+    /// Replaces the corrupt chunks of the aborted index that the scrubber has rebuilt.
+    void installRebuiltChunks() {
+        if (aborted.isCorrupt()) {
+            producers.installRebuiltChunks();
+            // The copies refer to the corrupt chunks.
+            recentProducers.truncateTo(0);
+            aborted = producers.aborted();
+        }
+    }
+
     private void publishTrimmedIndex() {
         if (producers.aborted().chunks().size() < aborted.chunks().size()) {
             // The copies refer to chunks whose files will be deleted.

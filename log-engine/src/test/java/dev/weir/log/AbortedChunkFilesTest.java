@@ -7,8 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.log.producer.AbortedChunk;
 import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.log.sim.CrashPolicy;
+import dev.weir.log.sim.SimulatedDisk;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -18,8 +21,9 @@ class AbortedChunkFilesTest {
 
     private static final int TRANSACTIONS = 2 * AbortedChunk.TRANSACTIONS + 10;
 
-    private final TransactionalReplica replica =
-            new TransactionalReplica(new LogConfig(100_000, 1L << 40, 4_096));
+    private static final LogConfig CONFIG = new LogConfig(100_000, 1L << 40, 4_096);
+
+    private final TransactionalReplica replica = new TransactionalReplica(CONFIG);
     private final List<AbortedTransaction> expected = new ArrayList<>();
 
     /// Aborts many short transactions, and then one that began before all of them.
@@ -56,7 +60,7 @@ class AbortedChunkFilesTest {
     }
 
     @Test
-    void corruptFileFailsReadsOfItsRangeUntilTheNextRecovery() {
+    void corruptFileFailsReadsOfItsRangeAndIsRebuiltByRecovery() {
         replica.reopenWithout();
         replica.files(".aborted").forEach(file -> replica.disk.corrupt(file, 100, 1));
 
@@ -64,6 +68,68 @@ class AbortedChunkFilesTest {
                 .isInstanceOf(LogException.CorruptLogException.class);
         replica.reopenWithout();
         assertThat(replica.aborted()).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void corruptFilesAreRebuiltWhileTheLogIsOpen(int deletedSegments) {
+        long start = replica.log.segments().get(deletedSegments).baseOffset();
+        replica.log.advanceLogStart(start);
+        replica.checkpointLogStart();
+        replica.reopenWithout();
+        replica.files(".aborted").forEach(file -> replica.disk.corrupt(file, 100, 1));
+        var corrupt = replica.log.abortedIndex();
+        for (var chunk : corrupt.chunks()) {
+            assertThatThrownBy(chunk::content).isInstanceOf(LogException.CorruptLogException.class);
+        }
+        assertThat(replica.log.scrub().isCorrupt()).isTrue();
+
+        assertThat(replica.log.scrub().rebuildAbortedIndex(_ -> {})).isEqualTo(2);
+        replica.log.installRebuiltAbortedIndex();
+
+        assertThat(replica.log.scrub().isCorrupt()).isFalse();
+        var rebuilt = replica.aborted();
+        assertThat(rebuilt)
+                .isEqualTo(
+                        expected.stream()
+                                .filter(it -> it.firstOffset() >= start || it.producerId() == 2)
+                                .toList());
+        // A reader with the old index may hold batches that have been deleted since.
+        assertThatThrownBy(() -> corrupt.overlapping(1, 2))
+                .isInstanceOf(LogException.CorruptLogException.class);
+        replica.put("a");
+        replica.reopenWithout();
+        assertThat(replica.files(".aborted")).hasSize(2);
+        assertThat(replica.aborted()).isEqualTo(rebuilt);
+    }
+
+    @Test
+    void powerLossAtAnyStepOfAFlushKeepsAllAbortedTransactionsInTheLog() {
+        var writer = new TransactionalReplica(CONFIG);
+        var aborted = new ArrayList<AbortedTransaction>();
+        for (int i = 0; i <= AbortedChunk.TRANSACTIONS; i++) {
+            aborted.add(
+                    new AbortedTransaction(1, writer.write(1, i, 0, "a"), writer.abort(1, i + 1)));
+            if (i == AbortedChunk.TRANSACTIONS - 2) {
+                writer.flush();
+            }
+        }
+        var crashed = new ArrayList<SimulatedDisk>();
+        var disk = writer.disk;
+        disk.observe(_ -> crashed.add(disk.crashed(CrashPolicy.random(crashed.size()))));
+
+        // The final flush writes the segment, the first file of the index and a snapshot.
+        writer.log.close();
+
+        assertThat(writer.files(".aborted")).hasSize(1);
+        for (var each : crashed) {
+            writer.disk = each;
+            writer.crash(CrashPolicy.all());
+            long end = writer.log.logEndOffset();
+            assertThat(writer.aborted())
+                    .isEqualTo(aborted.stream().filter(it -> it.markerOffset() < end).toList());
+            assertThat(writer.lastStableOffset()).isEqualTo(end - end % 2);
+        }
     }
 
     @Test

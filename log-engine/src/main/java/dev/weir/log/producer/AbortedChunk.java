@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 
@@ -33,8 +34,15 @@ public final class AbortedChunk {
     private volatile @Nullable AbortedEntries unstored;
     private volatile WeakReference<AbortedEntries> cached = new WeakReference<>(null);
 
+    private volatile boolean isCorrupt;
+    private volatile @Nullable AbortedChunk rebuilt;
+
     AbortedChunk(AbortedEntries entries) {
-        this(entries.bounds(), checksumOf(encode(entries)));
+        this(entries.bounds(), entries);
+    }
+
+    private AbortedChunk(Bounds bounds, AbortedEntries entries) {
+        this(bounds, checksumOf(encode(entries)));
         unstored = entries;
     }
 
@@ -74,6 +82,24 @@ public final class AbortedChunk {
     public void onStored(Supplier<ByteBuffer> contentLoader) {
         loader = contentLoader;
         unstored = null;
+    }
+
+    /// Records that the chunk's file is missing or corrupt.
+    public void markCorrupt() {
+        isCorrupt = true;
+    }
+
+    boolean isCorrupt() {
+        return isCorrupt;
+    }
+
+    void onRebuilt(AbortedEntries entries) {
+        rebuilt = new AbortedChunk(bounds, entries);
+    }
+
+    /// Returns the chunk that was rebuilt to replace this one, if any.
+    Optional<AbortedChunk> rebuilt() {
+        return Optional.ofNullable(rebuilt);
     }
 
     Bounds bounds() {

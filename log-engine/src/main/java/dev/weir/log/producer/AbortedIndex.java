@@ -72,6 +72,35 @@ public final class AbortedIndex {
         return chunks;
     }
 
+    /// Returns whether the file of a chunk is known to be missing or corrupt.
+    public boolean isCorrupt() {
+        for (var chunk : chunks) {
+            if (chunk.isCorrupt()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Returns a rebuilder for each corrupt chunk that has not been rebuilt yet.
+    public List<AbortedChunkRebuilder> rebuilders() {
+        var rebuilders = new ArrayList<AbortedChunkRebuilder>();
+        long previousMarkerOffset = -1;
+        for (var chunk : chunks) {
+            if (chunk.isCorrupt() && chunk.rebuilt().isEmpty()) {
+                rebuilders.add(new AbortedChunkRebuilder(chunk, previousMarkerOffset));
+            }
+            previousMarkerOffset = chunk.lastMarkerOffset();
+        }
+        return rebuilders;
+    }
+
+    /// Returns an index in which the rebuilt chunks replace the corrupt ones.
+    AbortedIndex withRebuiltChunks() {
+        return new AbortedIndex(
+                chunks.stream().map(chunk -> chunk.rebuilt().orElse(chunk)).toList(), newest);
+    }
+
     /// Returns an equal index that can be extended independently of this one.
     AbortedIndex fork() {
         return new AbortedIndex(chunks, newest.fork());

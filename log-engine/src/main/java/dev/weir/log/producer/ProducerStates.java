@@ -264,6 +264,13 @@ public final class ProducerStates {
         }
     }
 
+    /// Replaces the corrupt chunks of [#aborted] that an [AbortedChunkRebuilder] has rebuilt.
+    public void installRebuiltChunks() {
+        if (transactions != null) {
+            transactions.installRebuiltChunks();
+        }
+    }
+
     /// Advances [#mapEndOffset] over batches that have no producer ID.
     ///
     /// @param endOffset the new end, exclusive; at least [#mapEndOffset]

@@ -138,6 +138,10 @@ final class TransactionStates {
         aborted = aborted.from(endOffset);
     }
 
+    void installRebuiltChunks() {
+        aborted = aborted.withRebuiltChunks();
+    }
+
     /// Returns the initial state for a log that starts at `offset`. A transaction that spans the
     /// offset and has ended needs no entry: its next batch opens it again during the replay.
     TransactionStates snapshotAt(long offset) {

@@ -9,6 +9,7 @@ import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFileNames;
 
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -68,22 +69,28 @@ public final class AbortedChunkFiles {
                         .collect(Collectors.toSet());
         var disk = files.context().disk();
         for (var path : disk.list(files.directory())) {
-            if (path.toString().endsWith(SegmentFileNames.ABORTED) && !used.contains(path)) {
+            if (isChunkFile(path) && !used.contains(path)) {
                 disk.delete(path);
             }
         }
     }
 
+    /// Returns whether a path names the file of a chunk.
+    public static boolean isChunkFile(Path path) {
+        return path.toString().endsWith(SegmentFileNames.ABORTED);
+    }
+
     private ByteBuffer load(AbortedChunk chunk) {
-        return read(chunk)
-                .orElseThrow(
-                        () ->
-                                new LogException.CorruptLogException(
-                                        file(chunk).path(),
-                                        0,
-                                        "a list of aborted transactions",
-                                        "a list of aborted transactions is missing or corrupt;"
-                                                + " restart the node to rebuild it"));
+        var content = read(chunk);
+        if (content.isEmpty()) {
+            chunk.markCorrupt();
+            throw new LogException.CorruptLogException(
+                    file(chunk).path(),
+                    0,
+                    "a list of aborted transactions",
+                    "a missing or corrupt file, which will be rebuilt");
+        }
+        return content.get();
     }
 
     private Optional<ByteBuffer> read(AbortedChunk chunk) {

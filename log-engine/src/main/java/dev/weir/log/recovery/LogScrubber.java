@@ -3,10 +3,13 @@ package dev.weir.log.recovery;
 
 import dev.weir.log.LogException;
 import dev.weir.log.disk.DiskFile;
+import dev.weir.log.producer.AbortedChunkRebuilder;
+import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.segment.ChecksummedBatchRange;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentList;
+import dev.weir.log.segment.VerifiedBatchScan;
 import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 
@@ -37,8 +40,11 @@ public final class LogScrubber {
 
     private final PartitionFiles files;
     private final Supplier<SegmentList> segments;
+    private final Supplier<AbortedIndex> aborted;
 
-    public LogScrubber(PartitionFiles files, Supplier<SegmentList> segments) {
+    public LogScrubber(
+            PartitionFiles files, Supplier<SegmentList> segments, Supplier<AbortedIndex> aborted) {
+        this.aborted = aborted;
         this.files = files;
         this.segments = segments;
     }
@@ -77,14 +83,60 @@ public final class LogScrubber {
         static final ScanResult EMPTY = new ScanResult(0, 0, 0);
     }
 
-    /// Returns whether any segment is known to be corrupt.
+    /// Returns whether any segment, or the aborted index, is known to be corrupt.
     public boolean isCorrupt() {
         for (var segment : segments.get().all()) {
             if (segment.isCorrupt()) {
                 return true;
             }
         }
-        return false;
+        return aborted.get().isCorrupt();
+    }
+
+    /// Rebuilds the corrupt chunks of the aborted index from the segments. The log's writer must
+    /// then install them. A chunk is skipped if one of its segments is being replaced, or is too
+    /// corrupt to be read until it has been repaired.
+    ///
+    /// @param throttle receives the number of bytes read, and may block to limit the rate
+    /// @return the number of chunks that were rebuilt
+    /// @throws LogException if the disk has failed
+    public int rebuildAbortedIndex(IntConsumer throttle) {
+        int rebuilt = 0;
+        for (var rebuilder : aborted.get().rebuilders()) {
+            if (tryReplay(rebuilder, throttle)) {
+                rebuilder.finish();
+                rebuilt++;
+            }
+        }
+        return rebuilt;
+    }
+
+    private boolean tryReplay(AbortedChunkRebuilder rebuilder, IntConsumer throttle) {
+        for (var segment : segments.get().all()) {
+            if (segment.endOffset() <= rebuilder.fromOffset()
+                    || segment.baseOffset() >= rebuilder.endOffset()) {
+                continue;
+            }
+            if (!segment.tryRetain()) {
+                return false;
+            }
+            try {
+                VerifiedBatchScan.forEach(
+                        segment,
+                        rebuilder.fromOffset(),
+                        rebuilder.endOffset(),
+                        batch -> {
+                            rebuilder.add(batch);
+                            throttle.accept(batch.sizeBytes());
+                        });
+            } catch (LogException.CorruptLogException _) {
+                // The segment is now marked as corrupt, and its scan reports that.
+                return false;
+            } finally {
+                segment.release();
+            }
+        }
+        return true;
     }
 
     /// Returns the base offset of the first segment that is known to be corrupt, if any.

@@ -32,7 +32,9 @@ public final class VerifiedBatchScan {
         var window = new BufferedBatchReader(segment.file(), segment.sizeBytes());
         var first = segment.index().view().floorOffset(fromOffset);
         long nextOffset = first.offset();
-        for (int position = first.position(); position < segment.sizeBytes(); ) {
+        // Stops at the end offset without reading on, because an append may be in progress there.
+        for (int position = first.position();
+                position < segment.sizeBytes() && nextOffset < endOffset; ) {
             var batch =
                     window.batchAt(position) instanceof BatchValidationResult.Valid(var valid)
                             ? valid

@@ -531,6 +531,17 @@ public final class LocalPartition implements Partition {
                         new LogScrubber.Options(repairSource, throttle, startOffset, nowMs));
     }
 
+    /// Rebuilds the corrupt parts of the index of aborted transactions, and queues their
+    /// installation. Blocks on the disk.
+    ///
+    /// @param throttle called with the number of bytes read; may block
+    /// @return the number of `.aborted` files that were rebuilt
+    public int rebuildAbortedIndex(IntConsumer throttle) {
+        int rebuilt = log.scrub().rebuildAbortedIndex(throttle);
+        clean();
+        return rebuilt;
+    }
+
     /// Returns the log, so that the data directory can close it after [#close] or delete it.
     public PartitionLog log() {
         return log;

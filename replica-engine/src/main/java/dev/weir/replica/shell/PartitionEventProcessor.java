@@ -382,6 +382,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         if (closed || truncation.isInProgress()) {
             return;
         }
+        log.installRebuiltAbortedIndex();
         var state = replica.view();
         var committedEnd = Math.min(state.highWatermark(), state.durableEndOffset());
         var expiryMs =

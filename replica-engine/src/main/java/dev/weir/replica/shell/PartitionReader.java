@@ -8,6 +8,7 @@ import dev.weir.log.ReadResult;
 import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.producer.AbortedTransaction;
+import dev.weir.log.recovery.AbortedChunkFiles;
 import dev.weir.record.RecordFormatException;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
@@ -204,7 +205,8 @@ final class PartitionReader {
             fetch.complete(new FetchOutcome.Rejected(state.leaderHint()));
             return;
         }
-        if (!repairSource.hasOtherReplicas()) {
+        // The aborted index is rebuilt without other replicas, so the retries below can succeed.
+        if (!repairSource.hasOtherReplicas() && !AbortedChunkFiles.isChunkFile(corruption.path())) {
             fetch.complete(toOutcome(command.offset(), corruption));
             return;
         }
@@ -279,6 +281,8 @@ final class PartitionReader {
 
     private FetchOutcome toOutcome(long offset, LogException failure) {
         return switch (failure) {
+            case LogException.CorruptLogException e when AbortedChunkFiles.isChunkFile(e.path()) ->
+                    new FetchOutcome.Overloaded("time to rebuild a list of aborted transactions");
             case LogException.CorruptLogException e ->
                     new FetchOutcome.Corrupt(offset, e.nextOffset(), logCorruption(e, e.actual()));
             case LogException.LogClosedException _ -> new FetchOutcome.Closed();

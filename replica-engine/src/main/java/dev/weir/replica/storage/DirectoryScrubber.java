@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
@@ -153,14 +154,39 @@ public final class DirectoryScrubber implements AutoCloseable {
     private void repair() {
         retryAtMs.values().removeIf(atMs -> atMs <= nowMs.getAsLong());
         for (var partition : partitions.get()) {
-            var base = partition.log().scrub().firstCorruptSegment();
-            if (base.isPresent() && !retryAtMs.containsKey(partition.id())) {
-                scan(partition, base.getAsLong(), new Throttle(REPAIR_BYTES_PER_SECOND));
-                if (partition.log().scrub().firstCorruptSegment().equals(base)) {
-                    retryAtMs.put(partition.id(), nowMs.getAsLong() + RETRY_MS);
-                }
+            if (partition.log().scrub().isCorrupt()
+                    && !retryAtMs.containsKey(partition.id())
+                    && !tryRepair(partition)) {
+                retryAtMs.put(partition.id(), nowMs.getAsLong() + RETRY_MS);
             }
         }
+    }
+
+    /// Repairs the first corrupt segment and the aborted index, and returns whether either
+    /// succeeded.
+    private boolean tryRepair(LocalPartition partition) {
+        var throttle = new Throttle(REPAIR_BYTES_PER_SECOND);
+        var base = partition.log().scrub().firstCorruptSegment();
+        base.ifPresent(baseOffset -> scan(partition, baseOffset, throttle));
+        boolean isSegmentRepaired =
+                base.isPresent() && !partition.log().scrub().firstCorruptSegment().equals(base);
+        return tryRebuildAbortedIndex(partition, throttle) || isSegmentRepaired;
+    }
+
+    private boolean tryRebuildAbortedIndex(LocalPartition partition, IntConsumer throttle) {
+        if (!partition.log().abortedIndex().isCorrupt()) {
+            return false;
+        }
+        int rebuilt = readLog(() -> partition.rebuildAbortedIndex(throttle)).orElse(0);
+        if (rebuilt > 0) {
+            LOG.atWarn()
+                    .addKeyValue("partition", partition.id())
+                    .log(
+                            "Rebuilt missing or corrupt lists of aborted transactions (files: {})."
+                                    + " The disk may be failing",
+                            rebuilt);
+        }
+        return rebuilt > 0;
     }
 
     private void scanAll() {
@@ -193,8 +219,14 @@ public final class DirectoryScrubber implements AutoCloseable {
     }
 
     private void scan(LocalPartition partition, long baseOffset, IntConsumer throttle) {
+        readLog(() -> partition.scrub(baseOffset, throttle))
+                .ifPresent(result -> recordResult(partition, baseOffset, result));
+    }
+
+    /// Returns the result of work on a log's files, or empty if it failed or was cancelled.
+    private <T> Optional<T> readLog(Supplier<T> work) {
         try {
-            recordResult(partition, baseOffset, partition.scrub(baseOffset, throttle));
+            return Optional.of(work.get());
         } catch (CancellationException _) {
             // The directory is closing.
         } catch (LogException.LogClosedException | LogException.MissingFileException e) {
@@ -202,6 +234,7 @@ public final class DirectoryScrubber implements AutoCloseable {
         } catch (LogException e) {
             onLogFailure.accept(e);
         }
+        return Optional.empty();
     }
 
     private void recordResult(

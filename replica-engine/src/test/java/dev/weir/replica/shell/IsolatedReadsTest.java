@@ -6,7 +6,9 @@ import static dev.weir.replica.core.IsolationLevel.READ_UNCOMMITTED;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.log.producer.AbortedChunk;
 import dev.weir.log.producer.AbortedTransaction;
+import dev.weir.log.recovery.AbortedChunkFiles;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.Compression;
 import dev.weir.record.EndMarker;
@@ -28,6 +30,7 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
@@ -192,6 +195,57 @@ class IsolatedReadsTest {
         assertThat(RecordBatch.at(data.slice().buffer(), 0).nextOffset()).isEqualTo(1);
         assertThat(data.lastStableOffset()).isEqualTo(1);
         assertThat(data.highWatermark()).isEqualTo(3);
+    }
+
+    /// Aborts so many transactions that they are only in a file, and returns that file.
+    private Path writeFullChunk() {
+        for (int epoch = 0; epoch < AbortedChunk.TRANSACTIONS; epoch++) {
+            write(A, epoch, 0, "aborted");
+            end(A, epoch, false);
+        }
+        writePlain("plain");
+        elect();
+        return leader
+                .disk
+                .list(PartitionFixture.DIRECTORY.resolve(PartitionFixture.ID.directoryName()))
+                .stream()
+                .filter(AbortedChunkFiles::isChunkFile)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void readThatNeedsAnIndexFileRunsOnAReaderThread() {
+        writeFullChunk();
+        var queued = new ArrayList<Runnable>();
+        leader.readers = queued::add;
+        long operations = leader.disk.operations();
+
+        var outcomes = fetch(0, 1 << 20, false, READ_COMMITTED, false);
+
+        assertThat(leader.disk.operations()).isEqualTo(operations);
+        assertThat(outcomes).isEmpty();
+        queued.forEach(Runnable::run);
+        assertThat(values(outcomes.getFirst())).containsExactly("plain");
+    }
+
+    @Test
+    void readWaitsWhileALostIndexFileIsRebuilt() {
+        var file = writeFullChunk();
+        leader.disk.delete(file);
+
+        var impatient = fetch(0, 1 << 20, false, READ_COMMITTED, true);
+        while (!leader.retries.isEmpty()) {
+            leader.retries.remove().run();
+        }
+        var outcomes = fetch(0, 1 << 20, false, READ_COMMITTED, false);
+
+        assertThat(impatient).singleElement().isInstanceOf(FetchOutcome.Overloaded.class);
+        assertThat(outcomes).isEmpty();
+        assertThat(leader.partition.rebuildAbortedIndex(_ -> {})).isOne();
+        leader.runWorkers();
+        leader.retries.remove().run();
+        assertThat(values(outcomes.getFirst())).containsExactly("plain");
     }
 
     @Test

@@ -36,9 +36,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 
 /// A real partition and log on a simulated disk, run entirely on the test's thread. Worker tasks
-/// and flushes are queued until the test runs them. Blocking reads run immediately.
+/// and flushes are queued until the test runs them. Blocking reads run immediately by default.
 public final class PartitionFixture {
 
     static final Path DIRECTORY = Path.of("/data");
@@ -52,9 +53,11 @@ public final class PartitionFixture {
     public final LocalPartition partition;
     final ArrayDeque<Runnable> workers = new ArrayDeque<>();
     public final ArrayDeque<Runnable> flushes = new ArrayDeque<>();
+    final ArrayDeque<Runnable> retries = new ArrayDeque<>();
     final List<LogException> failures = new ArrayList<>();
     final Map<String, ProduceOutcome> outcomes = new LinkedHashMap<>();
     final List<String> released = new ArrayList<>();
+    Executor readers = Runnable::run;
     long nowNs;
     long wallMs = TestBatches.WALL_MS;
     boolean isClockReliable = true;
@@ -73,9 +76,10 @@ public final class PartitionFixture {
                         new ReplicaIdentity(1, INCARNATION, new UUID(5, 6)),
                         new PartitionExecutors(
                                 workers::add,
+                                task -> readers.execute(task),
                                 Runnable::run,
-                                Runnable::run,
-                                new CompactionScheduler(Runnable::run)),
+                                new CompactionScheduler(Runnable::run),
+                                retries::add),
                         new FlushScheduler(flushes::add, 1),
                         PartitionDependencies.NONE,
                         failures::add,

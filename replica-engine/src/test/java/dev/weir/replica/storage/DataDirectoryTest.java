@@ -6,17 +6,26 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
+import dev.weir.log.LogDirectory;
+import dev.weir.log.LogDirectoryConfig;
 import dev.weir.log.LogException;
+import dev.weir.log.PartitionLog;
 import dev.weir.log.RetentionPolicy;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
+import dev.weir.log.producer.AbortedChunk;
+import dev.weir.log.recovery.AbortedChunkFiles;
 import dev.weir.log.recovery.QuarantinedLogs;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.record.Compression;
+import dev.weir.record.EndMarker;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
@@ -45,6 +54,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -185,6 +195,50 @@ class DataDirectoryTest {
                 assertThat(read(partition(second, p), 0)).containsExactly("a" + p, "b" + p);
                 assertThat(accepted(partition(second, p), "c").baseOffset()).isEqualTo(2);
             }
+        }
+    }
+
+    @Test
+    void scrubberRebuildsAnAbortedFileThatAReadFindsMissing() throws IOException {
+        var batches = new ArrayList<ByteBuffer>();
+        for (short epoch = 0; epoch < AbortedChunk.TRANSACTIONS; epoch++) {
+            var builder = new RecordBatchBuilder(Compression.NONE, 100);
+            builder.tryAppend(0, null, new byte[1], List.of());
+            batches.add(builder.producer(1, epoch, 0).transactional().build());
+            batches.add(EndMarker.encode(1, (short) (epoch + 1), false, 0));
+        }
+        try (var directory = formatted()) {
+            directory.onRegistered(5);
+            directory.partitions().apply(5, assigned(1, 1, 0));
+            accepted(partition(directory, 0), "a");
+        }
+        try (var directory =
+                        LogDirectory.open(
+                                disk,
+                                path(),
+                                LogDirectoryConfig.DEFAULT,
+                                Runnable::run,
+                                System::nanoTime);
+                var log = PartitionLog.open(directory, id(0), LogConfig.DEFAULT, 0)) {
+            log.append(batches, 1, 0);
+        }
+        try (var directory = open()) {
+            directory.onRegistered(9);
+            directory.partitions().apply(9, assigned(1, 2, 0));
+            var partition = (LocalPartition) partition(directory, 0);
+            accepted(partition, "b");
+            try (var files = Files.list(path().resolve(id(0).directoryName()))) {
+                Files.delete(files.filter(AbortedChunkFiles::isChunkFile).findAny().orElseThrow());
+            }
+
+            var result = new CompletableFuture<FetchOutcome>();
+            partition.fetch(
+                    new FetchParams(1, 1, OptionalInt.empty(), true, IsolationLevel.READ_COMMITTED),
+                    result::complete);
+
+            var data = (FetchOutcome.Data) result.orTimeout(20, TimeUnit.SECONDS).join();
+            assertThat(RecordBatch.at(data.slice().buffer(), 0).recordCount()).isZero();
+            assertThat(partition.log().scrub().isCorrupt()).isFalse();
         }
     }
 
