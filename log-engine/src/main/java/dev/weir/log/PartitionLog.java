@@ -5,7 +5,6 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.AbortedIndex;
-import dev.weir.log.producer.AbortedTransaction;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.recovery.LogRecovery;
@@ -271,17 +270,8 @@ public final class PartitionLog implements AutoCloseable {
         return Math.min(highWatermark, Math.max(stable, startState.offset()));
     }
 
-    /// Returns the aborted transactions that overlap a range of offsets, ordered by marker offset.
-    /// Thread-safe; blocks on disk I/O only if [AbortedIndex#mayBlock].
-    ///
-    /// @param fromOffset the start of the range, inclusive
-    /// @param toOffset the end of the range, exclusive; the result is final if this is at most a
-    ///   last stable offset that was determined before the call
-    public List<AbortedTransaction> abortedTransactions(long fromOffset, long toOffset) {
-        return log.aborted().overlapping(fromOffset, toOffset);
-    }
-
-    /// Returns the current index of aborted transactions. Thread-safe.
+    /// Returns the current index of aborted transactions. It is final below any last stable offset
+    /// that was determined before the call. Thread-safe.
     ///
     /// To filter a read, get the index first: retention and compaction drop entries once their
     /// batches are gone, but a slice that was read earlier still contains those batches.

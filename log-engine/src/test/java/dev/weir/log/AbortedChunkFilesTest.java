@@ -42,7 +42,7 @@ class AbortedChunkFilesTest {
     void indexSurvivesRestartsTruncationAndTheLossOfItsFiles() {
         assertThat(replica.files(".aborted")).hasSize(2);
         assertThat(replica.log.abortedIndex().chunks()).allMatch(AbortedChunk::isStored);
-        assertThat(replica.log.abortedTransactions(1, 2))
+        assertThat(replica.log.abortedIndex().overlapping(1, 2))
                 .containsExactly(expected.getFirst(), expected.getLast());
         assertThat(replica.log.abortedIndex().mayBlock(1)).isTrue();
         assertThat(replica.log.abortedIndex().mayBlock(expected.getLast().markerOffset()))
@@ -64,7 +64,7 @@ class AbortedChunkFilesTest {
         replica.reopenWithout();
         replica.files(".aborted").forEach(file -> replica.disk.corrupt(file, 100, 1));
 
-        assertThatThrownBy(() -> replica.log.abortedTransactions(1, 2))
+        assertThatThrownBy(() -> replica.log.abortedIndex().overlapping(1, 2))
                 .isInstanceOf(LogException.CorruptLogException.class);
         replica.reopenWithout();
         assertThat(replica.aborted()).isEqualTo(expected);

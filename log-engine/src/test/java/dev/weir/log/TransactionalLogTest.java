@@ -92,11 +92,11 @@ class TransactionalLogTest {
         replica.abort(1, 1);
         var outer = new AbortedTransaction(1, 0, 6);
 
-        assertThat(replica.log.abortedTransactions(0, 1)).containsExactly(outer);
-        assertThat(replica.log.abortedTransactions(3, 4)).containsExactly(outer);
-        assertThat(replica.log.abortedTransactions(3, 5))
+        assertThat(replica.log.abortedIndex().overlapping(0, 1)).containsExactly(outer);
+        assertThat(replica.log.abortedIndex().overlapping(3, 4)).containsExactly(outer);
+        assertThat(replica.log.abortedIndex().overlapping(3, 5))
                 .containsExactly(new AbortedTransaction(2, 4, 5), outer);
-        assertThat(replica.log.abortedTransactions(7, 8)).isEmpty();
+        assertThat(replica.log.abortedIndex().overlapping(7, 8)).isEmpty();
         assertThat(replica.committed()).containsExactly(3L);
     }
 
@@ -116,7 +116,7 @@ class TransactionalLogTest {
 
         while (writer.isAlive()) {
             long ended = log.logEndOffset() / 2;
-            assertThat(log.abortedTransactions(0, 2 * ended).size()).isEqualTo(ended);
+            assertThat(log.abortedIndex().overlapping(0, 2 * ended).size()).isEqualTo(ended);
         }
         writer.join();
         assertThat(replica.aborted()).hasSize(transactions);

@@ -201,7 +201,7 @@ public final class TransactionalReplica {
     }
 
     List<AbortedTransaction> aborted() {
-        return log.abortedTransactions(0, Long.MAX_VALUE);
+        return log.abortedIndex().overlapping(0, Long.MAX_VALUE);
     }
 
     /// Returns the offsets of the committed records below the last stable offset.
@@ -217,7 +217,7 @@ public final class TransactionalReplica {
             var slice = ((ReadResult.Batches) log.read(offset, maxBytes, endOffset, true)).slice();
             var listed =
                     new ArrayDeque<>(
-                            log.abortedTransactions(offset, slice.nextOffset()).stream()
+                            log.abortedIndex().overlapping(offset, slice.nextOffset()).stream()
                                     .sorted(
                                             Comparator.comparingLong(
                                                     AbortedTransaction::firstOffset))

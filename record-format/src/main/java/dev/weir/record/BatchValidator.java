@@ -2,7 +2,6 @@
 package dev.weir.record;
 
 import static dev.weir.record.RecordBatchFormat.*;
-import static dev.weir.record.RecordBatchFormat.TRANSACTIONAL_MASK;
 
 import dev.weir.record.BatchValidationResult.DecompressedTooLarge;
 import dev.weir.record.BatchValidationResult.Malformed;

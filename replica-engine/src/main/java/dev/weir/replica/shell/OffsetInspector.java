@@ -84,7 +84,7 @@ final class OffsetInspector {
     private static OffsetInspection stored(
             RecordBatch batch, long timestampMs, AbortedIndex aborted) {
         for (var transaction : aborted.overlapping(batch.baseOffset(), batch.nextOffset())) {
-            if (batch.isTransactional() && transaction.producerId() == batch.producerId()) {
+            if (transaction.contains(batch)) {
                 return new OffsetInspection.Aborted(
                         headerOf(batch), timestampMs, transaction.markerOffset());
             }
