@@ -272,8 +272,9 @@ final class ClusterMutations {
                                     + " records",
                             "M",
                             "replica-engine/src/main/java/dev/weir/replica/shell/PartitionReader.java",
-                            "if (!repairSource.hasOtherReplicas()) {",
-                            "if (!repairSource.hasOtherReplicas() || !command.allowFollower()) {"),
+                            "if (!repairSource.hasOtherReplicas() &&",
+                            "if ((!repairSource.hasOtherReplicas() || !command.allowFollower())"
+                                + " &&"),
                     inReplica(
                             "returns the latest offset before the high watermark reaches the epoch"
                                     + " start",
