@@ -371,7 +371,7 @@ class ForwardedMessagesTest {
         Map.ofEntries(
                         Map.entry(Subscribe.getDescriptor(), 10),
                         Map.entry(FetchResponse.getDescriptor(), 10),
-                        Map.entry(ProduceRequest.getDescriptor(), 9),
+                        Map.entry(ProduceRequest.getDescriptor(), 10),
                         // Only the node that the client contacts sets throttle_time_ms.
                         Map.entry(ProduceResponse.getDescriptor(), 6),
                         Map.entry(DescribeQuorumResponse.getDescriptor(), 7),
