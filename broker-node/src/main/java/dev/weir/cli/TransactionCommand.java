@@ -50,7 +50,7 @@ final class TransactionCommand extends Subcommand.Group {
                 converter = UnitConverters.Millis.class,
                 description =
                         "List only the transactions that have been open for at least this long,"
-                            + " such as 30s. 0 lists all open ones.")
+                                + " such as 30s. 0 lists all open ones.")
         private @Nullable Long minOpenForMs;
 
         @Override
@@ -90,8 +90,8 @@ final class TransactionCommand extends Subcommand.Group {
             name = "describe",
             description =
                     "Shows the current transaction of a transactional id, and the partitions that"
-                        + " the id has recently written to. A partition of __consumer_offsets"
-                        + " stands for the offsets of its groups.",
+                            + " the id has recently written to. A partition of __consumer_offsets"
+                            + " stands for the offsets of its groups.",
             footer = {
                 "",
                 "Examples:",
@@ -119,7 +119,7 @@ final class TransactionCommand extends Subcommand.Group {
             }
             out().printf(
                             "transactional id %s: %s%s, timeout %s, producer id %d, epoch %d,"
-                                + " coordinator %d%n",
+                                    + " coordinator %d%n",
                             TextEscaper.controls(id),
                             state(transaction),
                             transaction.hasOpenForMs()
@@ -155,9 +155,9 @@ final class TransactionCommand extends Subcommand.Group {
             name = "abort",
             description = {
                 "Aborts the current transaction of a transactional id, as its timeout would, so"
-                    + " that readers of committed records can continue.",
+                        + " that readers of committed records can continue.",
                 "The application is not fenced: its commit fails, and it can repeat the"
-                    + " transaction."
+                        + " transaction."
             },
             footer = {"", "Examples:", "  weir transaction abort billing-3"})
     static final class Abort extends ClientCommand {

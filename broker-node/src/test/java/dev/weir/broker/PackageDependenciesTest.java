@@ -68,7 +68,7 @@ class PackageDependenciesTest {
                     "transact: error group limits metrics produce routing security transaction",
                     "catalog: admin coordinator error group limits metadata net security GRPC",
                     "gateway: coordinator error group limits metrics net routing security"
-                        + " transaction",
+                            + " transaction",
                     "resend: error fetch",
                     "audit: admin coordinator error fetch limits metadata produce routing security",
                     "explain: admin coordinator error group metadata net routing security GRPC",
@@ -83,8 +83,8 @@ class PackageDependenciesTest {
                     "console: catalog error fetch limits metadata metrics net resend security tls"
                             + " GRPC",
                     "kafka: admin catalog config coordinator error explain fetch gateway group"
-                        + " limits metadata metrics net produce reassignment routing security"
-                        + " transaction");
+                            + " limits metadata metrics net produce reassignment routing security"
+                            + " transaction");
 
     private static Map<String, Set<String>> rows(String... rows) {
         return Arrays.stream(rows)

@@ -156,7 +156,8 @@ class SecureClusterTest {
     @Test
     void renewalUnderLoadReachesEveryListenerAndClosesNoConnection() throws Exception {
         try (var writes = startWrites("renewal", 4)) {
-            // A voter reconnects whenever a status probe times out, which happens on a busy machine.
+            // A voter reconnects whenever a status probe times out, which happens on a busy
+            // machine.
             // A connection that a renewal closes would be closed by every renewal.
             var closed = connectionsClosedDuringRenewal(writes);
             for (int attempt = 1; attempt < 3 && !closed.isEmpty(); attempt++) {
@@ -275,7 +276,8 @@ class SecureClusterTest {
     }
 
     /// Renews all certificates, and waits until every listener presents its new one.
-    private static Set<String> connectionsClosedDuringRenewal(NumberedWrites writes) throws Exception {
+    private static Set<String> connectionsClosedDuringRenewal(NumberedWrites writes)
+            throws Exception {
         // Probes and bootstrap connections are short-lived, and appear in only one snapshot.
         var connections = openConnections();
         for (int i = 0; i < 3; i++) {

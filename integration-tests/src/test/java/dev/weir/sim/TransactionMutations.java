@@ -108,7 +108,7 @@ final class TransactionMutations {
                     // Redpanda 10671.
                     inLog(
                                     "a marker above the high watermark makes its transaction"
-                                        + " stable",
+                                            + " stable",
                                     "X3 X2",
                                     "producer/TransactionStates",
                                     "transaction.markerOffset() < limitOffset",
@@ -134,7 +134,7 @@ final class TransactionMutations {
                     // For KAFKA-8351. A pass uses one index for all segments.
                     inLog(
                                     "compaction forgets an aborted transaction after its first"
-                                        + " batch",
+                                            + " batch",
                                     "X2 X9",
                                     "compaction/CompactionTask",
                                     "parameters.aborted().orElse(AbortedIndex.EMPTY).contains(batch)",
@@ -154,7 +154,7 @@ final class TransactionMutations {
                     // KAFKA-17507.
                     inCoordinator(
                                     "a group acknowledges an outcome before its offsets are"
-                                        + " committed",
+                                            + " committed",
                                     "X1 X6",
                                     "ShardRuntime",
                                     "inFlight = result;",
@@ -182,19 +182,19 @@ final class TransactionMutations {
                     // Redpanda 31483.
                     inGroup(
                                     "the offset that was sent last wins, not the one whose commit"
-                                        + " ends last",
+                                            + " ends last",
                                     "X1",
                                     "TransactionalOffsets",
                                     "var offset = isCommit",
                                     "var offset = isCommit &&"
-                                        + " contents.offsets().getOrDefault(partition,"
-                                        + " pending.offset()).committedAtMs() <="
-                                        + " pending.offset().committedAtMs()")
+                                            + " contents.offsets().getOrDefault(partition,"
+                                            + " pending.offset()).committedAtMs() <="
+                                            + " pending.offset().committedAtMs()")
                             .withLikelySeed(4),
                     // KIP-447.
                     inGroup(
                                     "a partition with a pending offset is assigned to its next"
-                                        + " member",
+                                            + " member",
                                     "X6",
                                     "AssignmentReconciler",
                                     "!contents.isPending(partition)",
@@ -214,9 +214,9 @@ final class TransactionMutations {
                                     "X1 H",
                                     "ParticipantSet",
                                     "participant.registration.compareTo(message.registration()) >"
-                                        + " 0",
+                                            + " 0",
                                     "participant.registration.leaderEpoch() >"
-                                        + " message.registration().leaderEpoch()")
+                                            + " message.registration().leaderEpoch()")
                             .withLikelySeed(6),
                     inTransaction(
                                     "an initialization does not wait for earlier outcomes",
@@ -271,7 +271,7 @@ final class TransactionMutations {
                             .withLikelySeed(54),
                     inTransaction(
                                     "a legacy transaction begins before the last outcome is"
-                                        + " acknowledged",
+                                            + " acknowledged",
                                     "X8 X1 X2",
                                     "TransactionalIdCoordinator",
                                     "} else if (state.outcomes().isEmpty()) { addParticipants",

@@ -21,7 +21,7 @@ import java.util.Map;
                 + " default settings, and use their own default durability: Weir flushes before it"
                 + " acknowledges, and Kafka does not.",
             "Commit latency is the duration of commitTransaction(). End-to-end latency lasts from a"
-                + " record's scheduled send time until it is consumed."
+                    + " record's scheduled send time until it is consumed."
         },
         footer = {
             "",
@@ -48,7 +48,7 @@ final class TransactionScenario extends ClusterScenario {
             defaultValue = "100",
             description =
                     "The time from the beginning of a transaction to its commit. Default:"
-                        + " ${DEFAULT-VALUE}.")
+                            + " ${DEFAULT-VALUE}.")
     private long intervalMs;
 
     @Option(
@@ -57,7 +57,7 @@ final class TransactionScenario extends ClusterScenario {
             defaultValue = "6",
             description =
                     "The number of partitions, all of which every transaction writes to. Default:"
-                        + " ${DEFAULT-VALUE}.")
+                            + " ${DEFAULT-VALUE}.")
     private int partitions;
 
     @Option(
@@ -80,7 +80,7 @@ final class TransactionScenario extends ClusterScenario {
             defaultValue = "60",
             description =
                     "The duration of the unmeasured transactions on each cluster before the first"
-                        + " run. Default: ${DEFAULT-VALUE}.")
+                            + " run. Default: ${DEFAULT-VALUE}.")
     private long nodeWarmUpSeconds;
 
     @Option(
@@ -104,7 +104,7 @@ final class TransactionScenario extends ClusterScenario {
                 || cluster.recordSize < Long.BYTES) {
             throw new ComparisonException(
                     "use --interval-ms, --partitions, --rate and --seconds of 1 or more, and"
-                        + " --record-size 8 or more");
+                            + " --record-size 8 or more");
         }
         cluster.setDefaultDurability("fsync");
         kafka.useKafkaClientsForWeir();

@@ -86,8 +86,8 @@ public final class TransactionMonitor {
                             "the transaction coordinator holds %d transactional ids, and has no memory for new ones"
                                     .formatted(statistics.idCount()),
                             "Find the application that creates them with 'weir transaction list',"
-                                + " and make it reuse its ids. Otherwise lower"
-                                + " transactional.id.expiration.ms, or increase WEIR_HEAP."));
+                                    + " and make it reuse its ids. Otherwise lower"
+                                    + " transactional.id.expiration.ms, or increase WEIR_HEAP."));
         } else {
             problems.clear(HealthCode.TRANSACTIONAL_IDS_AT_LIMIT);
         }
@@ -99,8 +99,8 @@ public final class TransactionMonitor {
                             "a transaction has been open for %d minutes, and readers of committed records wait for it"
                                     .formatted(statistics.oldestOpenMs(wallMs) / 60_000),
                             "Find it with 'weir transaction list --open-for 15m'. If its"
-                                + " application is gone for good, end it with 'weir transaction"
-                                + " abort'."));
+                                    + " application is gone for good, end it with 'weir transaction"
+                                    + " abort'."));
         } else {
             problems.clear(HealthCode.TRANSACTION_LONG_OPEN);
         }

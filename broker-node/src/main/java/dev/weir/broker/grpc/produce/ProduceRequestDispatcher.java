@@ -155,7 +155,7 @@ public final class ProduceRequestDispatcher {
                     ApiError.badField(
                             "transactional_id",
                             "is allowed only with a record_batch; write structured records on the"
-                                + " Transact stream"));
+                                    + " Transact stream"));
         }
         return request.getTransactionalId();
     }
