@@ -274,7 +274,7 @@ final class ClusterMutations {
                             "replica-engine/src/main/java/dev/weir/replica/shell/PartitionReader.java",
                             "if (!repairSource.hasOtherReplicas() &&",
                             "if ((!repairSource.hasOtherReplicas() || !command.allowFollower())"
-                                + " &&"),
+                                    + " &&"),
                     inReplica(
                             "returns the latest offset before the high watermark reaches the epoch"
                                     + " start",
