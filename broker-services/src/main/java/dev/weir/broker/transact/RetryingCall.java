@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 
 /// Repeats an idempotent call while it fails with a retriable error, for up to
 /// [ApiLimits#ACK_TIMEOUT_MS]. No timer runs unless an attempt fails.
@@ -22,6 +23,7 @@ final class RetryingCall<T> {
 
     private final LeaderRouter.Scheduler scheduler;
     private final BooleanSupplier isCancelled;
+    private final Predicate<ApiError> mayRetry;
     private final LongFunction<CompletableFuture<T>> attempt;
     private final long deadlineMs;
     private final CompletableFuture<T> result = new CompletableFuture<>();
@@ -29,8 +31,10 @@ final class RetryingCall<T> {
     private RetryingCall(
             LeaderRouter.Scheduler scheduler,
             BooleanSupplier isCancelled,
+            Predicate<ApiError> mayRetry,
             LongFunction<CompletableFuture<T>> attempt) {
         this.scheduler = scheduler;
+        this.mayRetry = mayRetry;
         this.isCancelled = isCancelled;
         this.attempt = attempt;
         this.deadlineMs = scheduler.nowMs() + ApiLimits.ACK_TIMEOUT_MS;
@@ -45,7 +49,16 @@ final class RetryingCall<T> {
             LeaderRouter.Scheduler scheduler,
             BooleanSupplier isCancelled,
             LongFunction<CompletableFuture<T>> attempt) {
-        var call = new RetryingCall<>(scheduler, isCancelled, attempt);
+        return start(scheduler, isCancelled, RetryingCall::isRetriable, attempt);
+    }
+
+    /// Starts a call that is repeated only after the errors that match `mayRetry`.
+    static <T> CompletableFuture<T> start(
+            LeaderRouter.Scheduler scheduler,
+            BooleanSupplier isCancelled,
+            Predicate<ApiError> mayRetry,
+            LongFunction<CompletableFuture<T>> attempt) {
+        var call = new RetryingCall<>(scheduler, isCancelled, mayRetry, attempt);
         call.run();
         return call.result;
     }
@@ -77,7 +90,7 @@ final class RetryingCall<T> {
     private void onFailure(Throwable failure) {
         var error = Failures.toError("the transaction", failure);
         long delayMs = Objects.requireNonNullElse(error.retryDelay(), MIN_DELAY).toMillis();
-        if (!isRetriable(error)
+        if (!mayRetry.test(error)
                 || scheduler.nowMs() + delayMs >= deadlineMs
                 || isCancelled.getAsBoolean()) {
             result.completeExceptionally(new ApiException(error));

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// Runs the transactions of one stream, one after the other.
@@ -195,6 +196,11 @@ public final class TransactionSession {
         timeoutMs = start.timeoutMs();
         decide(
                 () -> backend.init(start),
+                // A full coordinator stays full for long. Its client would time out without
+                // learning the cause.
+                error ->
+                        RetryingCall.isRetriable(error)
+                                && error.reason() != ErrorReason.NODE_OVERLOADED,
                 producer -> {
                     begin(start.transactionalId(), producer);
                     respond.accept(producer);
@@ -347,6 +353,14 @@ public final class TransactionSession {
             Supplier<CompletableFuture<T>> call,
             Consumer<T> onSuccess,
             Consumer<ApiError> onFailure) {
+        decide(call, RetryingCall::isRetriable, onSuccess, onFailure);
+    }
+
+    private <T> void decide(
+            Supplier<CompletableFuture<T>> call,
+            Predicate<ApiError> mayRetry,
+            Consumer<T> onSuccess,
+            Consumer<ApiError> onFailure) {
         state = State.DECIDING;
         BiConsumer<T, @Nullable Throwable> onResult =
                 (value, failure) -> {
@@ -359,7 +373,7 @@ public final class TransactionSession {
                     advance();
                 };
         var _ =
-                RetryingCall.start(backend.scheduler(), () -> isClosing, _ -> call.get())
+                RetryingCall.start(backend.scheduler(), () -> isClosing, mayRetry, _ -> call.get())
                         .whenComplete(
                                 (value, failure) ->
                                         executor.run(() -> onResult.accept(value, failure)));

@@ -197,6 +197,17 @@ class TransactionSessionTest implements TransactionSession.Listener {
     }
 
     @Test
+    void startIsRetriedWhileTheCoordinatorChangesButFailsAtOnceIfItIsFull() {
+        send(START);
+
+        backend.fail("init", ErrorReason.NOT_COORDINATOR);
+        backend.runTimers();
+        backend.fail("init", ErrorReason.NODE_OVERLOADED);
+
+        assertThat(responses).containsExactly("closed NODE_OVERLOADED");
+    }
+
+    @Test
     void brokenStreamAbortsAtOnceAlthoughItsCommitIsWaiting() {
         start();
         send(write(0, "a"), write(0, "b"), COMMIT, write(0, "c"));
