@@ -2,6 +2,7 @@
 package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.BrokerNode;
 import dev.weir.broker.TestCertificates;
@@ -9,7 +10,10 @@ import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.security.Principal;
+import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ConsumerConfig;
+import dev.weir.client.ConsumerRecord;
+import dev.weir.client.Credentials;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -32,6 +36,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -42,6 +47,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 import javax.net.ssl.KeyManager;
@@ -121,6 +127,72 @@ class SecureClusterTest {
                         .satisfies(read -> assertThat(read.offset()).isEqualTo(offset));
                 consumer.commitSync();
             }
+        }
+    }
+
+    /// Node 4 forwards the calls, so that other nodes must authorize the user too. Manual, because
+    /// the partitions of `__transaction_state` slow down every later restart.
+    @Test
+    @Tag("manual")
+    void transactionsCrossNodesAndNeedAnAclUnlessTheirIdIsGenerated() throws Exception {
+        var password = Files.writeString(directory.resolve("teller.password"), "teller-secret");
+        var trust = Files.createDirectories(directory.resolve("teller"));
+        Files.copy(cluster.adminProfile().resolve("ca.crt"), trust.resolve("ca.crt"));
+        cluster.run("topic create transfers --partitions 4").succeeded();
+        cluster.run("topic create receipts --partitions 1").succeeded();
+        cluster.run("user create teller --password-file " + password).succeeded();
+        cluster.run("acl grant teller --write transfers --transactional-id teller-1").succeeded();
+        cluster.run("acl grant teller --read transfers --write receipts --group tellers")
+                .succeeded();
+        var teller =
+                ConnectionConfig.of(cluster.address(4, Listener.CLIENT).toString())
+                        .withTls(trust)
+                        .withCredentials(Credentials.passwordFile("teller", password))
+                        .withRouting(LeaderRouting.VIA_BOOTSTRAP);
+        for (int id = 1; id <= 4; id++) {
+            var list =
+                    "acl list teller --profile %s --bootstrap %s"
+                            .formatted(
+                                    cluster.adminProfile(), cluster.address(id, Listener.CLIENT));
+            await(
+                    Duration.ofSeconds(30),
+                    () -> CliRunResult.of(list).succeeded().contains("tellers"));
+        }
+
+        try (var client = WeirClient.connect(teller);
+                var transactions = client.transactions("teller-1");
+                var consumer = client.consumer(ConsumerConfig.of("tellers", "transfers"))) {
+            assertThatThrownBy(() -> client.transactions("teller-2"))
+                    .hasMessageContaining("not authorized");
+            transactions.run(
+                    transaction -> {
+                        for (int partition = 0; partition < 4; partition++) {
+                            transaction.send(
+                                    ProducerRecord.ofUtf8("transfers", "value")
+                                            .withPartition(partition));
+                        }
+                    });
+            var count = new AtomicInteger();
+            consumer.transform(
+                    records -> {
+                        if (count.addAndGet(records.size()) == 4) {
+                            consumer.wakeup();
+                        }
+                        return records.stream()
+                                .map(_ -> ProducerRecord.ofUtf8("receipts", "receipt"))
+                                .toList();
+                    },
+                    1);
+        }
+
+        try (var client = WeirClient.connect(cluster.asAdmin());
+                var auditor = client.consumer(ConsumerConfig.of("auditors", "receipts"))) {
+            var receipts = new ArrayList<ConsumerRecord>();
+            await(
+                    Duration.ofSeconds(30),
+                    () ->
+                            receipts.addAll(auditor.poll(Duration.ofSeconds(1)))
+                                    && receipts.size() == 4);
         }
     }
 
