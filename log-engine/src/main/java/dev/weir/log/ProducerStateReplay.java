@@ -106,7 +106,11 @@ final class ProducerStateReplay {
         for (var segment : segments) {
             if (segment.endOffset() > from) {
                 VerifiedBatchScan.forEach(
-                        segment, from, endOffset, batch -> apply(states, batch, nowMs));
+                        segment,
+                        from,
+                        endOffset,
+                        states::hasTransactions,
+                        batch -> apply(states, batch, nowMs));
                 new AbortedChunkFiles(files).storeIfPossible(states.aborted());
             }
         }

@@ -11,7 +11,9 @@ import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.recovery.LogScrubber;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.record.Compression;
 import dev.weir.record.EndMarker;
+import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
 
 import org.junit.jupiter.api.Test;
@@ -26,6 +28,8 @@ import java.util.stream.Stream;
 /// Tests the last stable offset and the aborted index through appends, restarts, truncation,
 /// retention and corruption.
 class TransactionalLogTest {
+
+    private static final long PRODUCER_ID = RecordBatchFormat.FIRST_TRANSACTIONAL_PRODUCER_ID;
 
     private final TransactionalReplica replica = new TransactionalReplica();
 
@@ -282,9 +286,9 @@ class TransactionalLogTest {
 
     @Test
     void flippedBitInABatchOrMarkerChangesNoOutcomeAndIsRepaired() {
-        replica.write(1, 0, 0, "a");
-        replica.write(1, 0, 1, "a");
-        replica.abort(1, 1);
+        replica.write(PRODUCER_ID, 0, 0, "a");
+        replica.write(PRODUCER_ID, 0, 1, "a");
+        replica.abort(PRODUCER_ID, 1);
         long plain = replica.put("a");
         var original = prepareReplayOfUnscannedSegment();
         var batches = replica.batches(0);
@@ -307,7 +311,7 @@ class TransactionalLogTest {
 
                     assertThat(replica.aborted())
                             .as("byte " + (batchPosition + at))
-                            .containsExactly(new AbortedTransaction(1, 0, 2));
+                            .containsExactly(new AbortedTransaction(PRODUCER_ID, 0, 2));
                     assertThat(replica.log.scrub().isCorrupt()).isTrue();
                     replica.log.scrub().scan(0, new LogScrubber.Options(copies, _ -> {}, 0, 0));
                     assertThat(replica.committed()).containsExactly(plain);
@@ -324,6 +328,44 @@ class TransactionalLogTest {
         prepareReplayOfUnscannedSegment();
         int markerEnd = replica.batches(0).getFirst().sizeBytes() + EndMarker.SIZE_BYTES;
         replica.disk.corrupt(replica.files(".log").getFirst(), markerEnd - 9, 0xff);
+
+        assertThatThrownBy(() -> replica.crash(CrashPolicy.all()))
+                .isInstanceOf(LogException.CorruptLogException.class);
+    }
+
+    @Test
+    void flippedTransactionalFlagInABatchWithCorruptRecordsOpensNoTransaction() {
+        var builder = new RecordBatchBuilder(Compression.NONE, Integer.MAX_VALUE);
+        builder.producer(7, (short) 0, 0).tryAppend(1_000, new byte[1], new byte[1], List.of());
+        replica.log.append(builder.build(), 0, 0);
+        replica.put("a");
+        prepareReplayOfUnscannedSegment();
+        var file = replica.files(".log").getFirst();
+        replica.disk.corrupt(
+                file,
+                RecordBatchFormat.ATTRIBUTES_POSITION + 1,
+                RecordBatchFormat.TRANSACTIONAL_MASK);
+        replica.disk.corrupt(file, RecordBatchFormat.HEADER_BYTES + 5, 0x04);
+
+        replica.crash(CrashPolicy.all());
+
+        assertThat(replica.log.producers().hasTransactions()).isFalse();
+        assertThat(replica.lastStableOffset()).isEqualTo(2);
+        assertThat(replica.log.checkSequence(7, (short) 0, 0, 1, 0))
+                .isInstanceOf(SequenceCheck.Duplicate.class);
+        assertThat(replica.log.scrub().isCorrupt()).isTrue();
+    }
+
+    @Test
+    void corruptBatchWhoseFlagAndProducerIdDisagreeFailsRecoveryOfALogWithTransactions() {
+        replica.commit(PRODUCER_ID, 0);
+        replica.write(PRODUCER_ID, 0, 0, "a");
+        replica.abort(PRODUCER_ID, 1);
+        prepareReplayOfUnscannedSegment();
+        var file = replica.files(".log").getFirst();
+        replica.disk.corrupt(
+                file, EndMarker.SIZE_BYTES + RecordBatchFormat.PRODUCER_ID_POSITION + 1, 0x10);
+        replica.disk.corrupt(file, EndMarker.SIZE_BYTES + RecordBatchFormat.HEADER_BYTES + 5, 0x04);
 
         assertThatThrownBy(() -> replica.crash(CrashPolicy.all()))
                 .isInstanceOf(LogException.CorruptLogException.class);

@@ -80,5 +80,8 @@ public final class RecordBatchFormat {
     public static final int NO_LEADER_EPOCH = -1;
     public static final long NO_TIMESTAMP_MS = -1;
 
+    /// The lowest producer ID that a leader accepts in a transactional batch.
+    public static final long FIRST_TRANSACTIONAL_PRODUCER_ID = 1L << 52;
+
     private RecordBatchFormat() {}
 }

@@ -125,6 +125,7 @@ public final class LogScrubber {
                         segment,
                         rebuilder.fromOffset(),
                         rebuilder.endOffset(),
+                        () -> true,
                         batch -> {
                             rebuilder.add(batch);
                             throttle.accept(batch.sizeBytes());

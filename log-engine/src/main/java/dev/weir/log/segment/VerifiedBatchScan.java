@@ -6,9 +6,11 @@ import dev.weir.record.BatchValidationResult;
 import dev.weir.record.BatchValidator;
 import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordBatchFormat;
 
 import java.nio.ByteBuffer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Reads the batches of a segment for a caller that must be able to rely on their headers, and on
@@ -17,7 +19,13 @@ import java.util.function.Consumer;
 /// A batch that fails its CRC check marks the segment as corrupt, for the scrubber to repair. If
 /// one flipped bit in its header, or anywhere in a marker, explains the failure, the caller gets a
 /// corrected copy. Otherwise a data batch with a consistent header is assumed to have corrupt
-/// records, and anything else is an error. Never writes to the file. Blocks on disk I/O.
+/// records, and anything else is an error.
+///
+/// A transactional flag is consistent only with a transactional producer ID. If the two disagree,
+/// either may be corrupt: in a log without transactions the flag is cleared, and in any other log
+/// it is an error.
+///
+/// Never writes to the file. Blocks on disk I/O.
 public final class VerifiedBatchScan {
 
     private VerifiedBatchScan() {}
@@ -26,9 +34,14 @@ public final class VerifiedBatchScan {
     ///
     /// @param fromOffset batches that lie entirely below this offset are skipped
     /// @param endOffset iteration stops before the first batch that extends beyond this offset
+    /// @param hasTransactions whether the log has transactions before the current batch
     /// @throws LogException.CorruptLogException if a header or a marker cannot be determined
     public static void forEach(
-            LogSegment segment, long fromOffset, long endOffset, Consumer<RecordBatch> visitor) {
+            LogSegment segment,
+            long fromOffset,
+            long endOffset,
+            BooleanSupplier hasTransactions,
+            Consumer<RecordBatch> visitor) {
         var window = new BufferedBatchReader(segment.file(), segment.sizeBytes());
         var first = segment.index().view().floorOffset(fromOffset);
         long nextOffset = first.offset();
@@ -38,7 +51,7 @@ public final class VerifiedBatchScan {
             var batch =
                     window.batchAt(position) instanceof BatchValidationResult.Valid(var valid)
                             ? valid
-                            : recover(segment, window, position);
+                            : recover(segment, window, position, hasTransactions.getAsBoolean());
             // The CRC does not cover the base offset, so it is checked against its neighbors.
             if (batch.baseOffset() < nextOffset || batch.nextOffset() > segment.endOffset()) {
                 throw corrupt(segment, position, batch.toString());
@@ -55,7 +68,7 @@ public final class VerifiedBatchScan {
     }
 
     private static RecordBatch recover(
-            LogSegment segment, BufferedBatchReader window, int position) {
+            LogSegment segment, BufferedBatchReader window, int position, boolean hasTransactions) {
         segment.markCorrupt();
         int maxBytes =
                 Math.min(BufferedBatchReader.MAX_BATCH_BYTES, segment.sizeBytes() - position);
@@ -67,7 +80,13 @@ public final class VerifiedBatchScan {
             throw corrupt(segment, position, framing.toString());
         }
         var batch = RecordBatch.at(window.copy(position, framed.sizeBytes()).orElseThrow(), 0);
-        if (correctOneBit(batch) || hasConsistentDataHeader(batch)) {
+        if (correctOneBit(batch)) {
+            return batch;
+        }
+        if (!hasTransactions && isTransactionalWithOtherId(batch)) {
+            batch = RecordBatchFilter.withoutTransactionalFlag(batch);
+        }
+        if (hasConsistentDataHeader(batch)) {
             return batch;
         }
         throw corrupt(segment, position, "a batch with a wrong CRC");
@@ -98,11 +117,17 @@ public final class VerifiedBatchScan {
     /// transactional.
     private static boolean hasConsistentDataHeader(RecordBatch batch) {
         return !batch.isControl()
+                && !isTransactionalWithOtherId(batch)
                 && (!batch.hasProducerId() || batch.baseSequence() >= 0)
                 && batch.recordCount() > 0
                 && (batch.isTransactional()
                         ? batch.recordCount() - 1 == batch.lastOffsetDelta()
                         : batch.recordCount() - 1 <= batch.lastOffsetDelta());
+    }
+
+    private static boolean isTransactionalWithOtherId(RecordBatch batch) {
+        return batch.isTransactional()
+                && batch.producerId() < RecordBatchFormat.FIRST_TRANSACTIONAL_PRODUCER_ID;
     }
 
     private static LogException corrupt(LogSegment segment, int position, String actual) {

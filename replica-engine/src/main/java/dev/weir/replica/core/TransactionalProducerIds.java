@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.record.RecordBatchFormat;
+
 /// The range of producer ids that transaction coordinators assign. Each id contains the index of
 /// its coordinator's partition, so a participant can find the coordinator of any batch in its log.
 ///
@@ -10,7 +12,7 @@ public final class TransactionalProducerIds {
     /// The number of partitions of `__transaction_state`. It can never change.
     public static final int SHARD_COUNT = 24;
 
-    private static final long FIRST_ID = 1L << 52;
+    private static final long FIRST_ID = RecordBatchFormat.FIRST_TRANSACTIONAL_PRODUCER_ID;
     private static final int SHARD_SHIFT = 46;
 
     private TransactionalProducerIds() {}
