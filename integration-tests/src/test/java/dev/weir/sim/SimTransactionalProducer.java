@@ -33,6 +33,12 @@ final class SimTransactionalProducer {
         LEGACY
     }
 
+    /// After this many failed commits in a row, a timeout below [#SUFFICIENT_TIMEOUT_MS] is raised,
+    /// as an operator would do. On slow disks, a legacy transaction takes longer than the shortest.
+    private static final int MAX_FAILED_COMMITS = 5;
+
+    private static final int SUFFICIENT_TIMEOUT_MS = 600;
+
     private final TransactionSimulation simulation;
     private final SimulationEngine engine;
     private final TransactionInvariantChecker checker;
@@ -40,7 +46,6 @@ final class SimTransactionalProducer {
     private final String transactionalId;
     private final Protocol protocol;
     private final Optional<SimTransformingMember> member;
-    private final int timeoutMs;
     private final SimClientConnection coordinator;
     private final SimTransactionWriter writer;
 
@@ -51,6 +56,8 @@ final class SimTransactionalProducer {
     private Optional<SimTransaction> prepared = Optional.empty();
 
     private boolean needsInit;
+    private int timeoutMs;
+    private int failedCommits;
 
     SimTransactionalProducer(
             TransactionSimulation simulation,
@@ -64,7 +71,7 @@ final class SimTransactionalProducer {
         this.transactionalId = application.transactionalId();
         this.protocol = protocol;
         this.member = member;
-        this.timeoutMs = engine.pick(150, 600, 1_500, 4_000);
+        this.timeoutMs = engine.pick(150, SUFFICIENT_TIMEOUT_MS, 1_500, 4_000);
         this.coordinator =
                 new SimClientConnection(
                         simulation, application, simulation.shardOf(transactionalId));
@@ -279,6 +286,9 @@ final class SimTransactionalProducer {
             SimTransaction transaction, boolean wasCommit, TransactionResult.Ended ended) {
         prepared = Optional.empty();
         checker.onOutcomeReported(transaction, ended.isCommitted());
+        if (wasCommit) {
+            adjustTimeout(ended.isCommitted());
+        }
         if (protocol != Protocol.LEGACY) {
             setIdentity(ended.next());
         } else if (wasCommit && !ended.isCommitted()) {
@@ -292,6 +302,14 @@ final class SimTransactionalProducer {
             application.onCommitted();
         }
         next();
+    }
+
+    private void adjustTimeout(boolean isCommitted) {
+        failedCommits = isCommitted ? 0 : failedCommits + 1;
+        if (failedCommits >= MAX_FAILED_COMMITS && timeoutMs < SUFFICIENT_TIMEOUT_MS) {
+            timeoutMs = SUFFICIENT_TIMEOUT_MS;
+            needsInit = true;
+        }
     }
 
     private void onFenced(TransactionResult result) {
