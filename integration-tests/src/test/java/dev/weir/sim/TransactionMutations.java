@@ -94,8 +94,9 @@ final class TransactionMutations {
                                     "a producer with an open transaction expires",
                                     "X8 H X2",
                                     "producer/ProducerStates",
-                                    "EXPIRATION_MS && openTransaction(producerId).isEmpty()",
-                                    "EXPIRATION_MS && true")
+                                    "isIdle(producerId, state, nowMs) && producerId <"
+                                        + " FIRST_TRANSACTIONAL_ID",
+                                    "nowMs - state.lastAppendMs >= EXPIRATION_MS")
                             .withLikelySeed(9),
                     // Redpanda 30003.
                     inLog(

@@ -3,6 +3,7 @@ package dev.weir.log.producer;
 
 import dev.weir.log.checkpoint.ChecksummedFrame;
 import dev.weir.record.EndMarker;
+import dev.weir.record.RecordBatchFormat;
 
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,9 @@ import java.util.Set;
 /// - A producer's state expires after 24 hours without an append. Above [#maxProducers], the
 ///   producer that has been idle longest is evicted. A producer with an open transaction does not
 ///   expire, is not evicted and does not count toward that limit.
+/// - Unlike in Kafka, the state of a transactional producer does not expire between transactions
+///   either. A legacy client keeps its epoch, so only its sequences keep a delayed copy of a batch
+///   out of a later transaction, and the wall clock can jump while that copy is in flight.
 /// - A marker with a higher epoch starts that epoch without batches (KIP-890). After a marker with
 ///   the same epoch, sequences continue.
 ///
@@ -285,12 +289,13 @@ public final class ProducerStates {
         mapEndOffset = endOffset;
     }
 
-    /// Returns the producers that have not expired, least recently appended first.
+    /// Returns the producers that have an open transaction or have appended in the last 24 hours,
+    /// least recently appended first.
     public List<ActiveProducer> active(long nowMs) {
         var active = new ArrayList<ActiveProducer>();
         states.forEach(
                 (producerId, state) -> {
-                    if (!isExpired(producerId, state, nowMs)) {
+                    if (!isIdle(producerId, state, nowMs)) {
                         var last = state.batches.peekLast();
                         active.add(
                                 new ActiveProducer(
@@ -515,6 +520,10 @@ public final class ProducerStates {
     }
 
     private boolean isExpired(long producerId, State state, long nowMs) {
+        return isIdle(producerId, state, nowMs) && producerId < RecordBatchFormat.FIRST_TRANSACTIONAL_PRODUCER_ID;
+    }
+
+    private boolean isIdle(long producerId, State state, long nowMs) {
         return nowMs - state.lastAppendMs >= EXPIRATION_MS && openTransaction(producerId).isEmpty();
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.checkpoint.ChecksummedFrame;
 import dev.weir.record.EndMarker;
+import dev.weir.record.RecordBatchFormat;
 
 import org.junit.jupiter.api.Test;
 
@@ -79,6 +80,21 @@ class ProducerTransactionsTest {
                     .containsExactly(new ActiveProducer(1, (short) 0, 0, 5, first));
             assertThat(each.check(1, (short) 0, 1, 1, ProducerStates.EXPIRATION_MS))
                     .isEqualTo(new SequenceCheck.InOrder());
+        }
+    }
+
+    @Test
+    void delayedCopyOfAnAbortedBatchIsADuplicateAfterTheExpirationTime() {
+        long producerId = RecordBatchFormat.FIRST_TRANSACTIONAL_PRODUCER_ID;
+        write(producerId, 0, 0);
+        end(producerId, 0, false);
+
+        for (var each : List.of(states, decoded())) {
+            assertThat(each.check(producerId, (short) 0, 0, 1, ProducerStates.EXPIRATION_MS))
+                    .isInstanceOf(SequenceCheck.Duplicate.class);
+            assertThat(each.check(producerId, (short) 0, 1, 1, ProducerStates.EXPIRATION_MS))
+                    .isEqualTo(new SequenceCheck.InOrder());
+            assertThat(each.active(ProducerStates.EXPIRATION_MS)).isEmpty();
         }
     }
 
