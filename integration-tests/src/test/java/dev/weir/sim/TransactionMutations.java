@@ -94,9 +94,8 @@ final class TransactionMutations {
                                     "a producer with an open transaction expires",
                                     "X8 H X2",
                                     "producer/ProducerStates",
-                                    "isIdle(producerId, state, nowMs) && producerId <"
-                                        + " FIRST_TRANSACTIONAL_ID",
-                                    "nowMs - state.lastAppendMs >= EXPIRATION_MS")
+                                    "return isIdle(producerId, state, nowMs) &&",
+                                    "return nowMs - state.lastAppendMs >= EXPIRATION_MS ||")
                             .withLikelySeed(9),
                     // Redpanda 30003.
                     inLog(
@@ -123,7 +122,7 @@ final class TransactionMutations {
                                     "producer/ProducerStates",
                                     "endOffset <= transactions.lastChangeOffset()",
                                     "false")
-                            .withLikelySeed(33),
+                            .withLikelySeed(231),
                     // KAFKA-5196.
                     inLog(
                                     "an aborted record replaces the committed one",
