@@ -520,7 +520,8 @@ public final class ProducerStates {
     }
 
     private boolean isExpired(long producerId, State state, long nowMs) {
-        return isIdle(producerId, state, nowMs) && producerId < RecordBatchFormat.FIRST_TRANSACTIONAL_PRODUCER_ID;
+        return isIdle(producerId, state, nowMs)
+                && producerId < RecordBatchFormat.FIRST_TRANSACTIONAL_PRODUCER_ID;
     }
 
     private boolean isIdle(long producerId, State state, long nowMs) {
