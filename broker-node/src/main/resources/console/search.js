@@ -135,7 +135,8 @@ export class RecordSearch {
     cursor.buffered.push(...found);
     cursor.before = response.nextBeforeOffset || "0";
     cursor.isEnded = !!response.ended;
-    cursor.isBlocked ??= BigInt(response.lastStableOffset ?? response.highWatermark ?? 0) < (response.highWatermark ?? 0);
+    cursor.isBlocked ??=
+      BigInt(response.lastStableOffset ?? response.highWatermark ?? 0) < (response.highWatermark ?? 0);
     // The node may have scanned beyond the last match that it returned.
     cursor.frontierMs = found.length ? timeOf(found.at(-1)) : Number(response.searchedBackToMs ?? cursor.frontierMs);
     this.searchedBytes += Number(response.searchedBytes || 0);
