@@ -116,6 +116,10 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         boolean overrun;
         long availableCredit;
         synchronized (this) {
+            if (stopping && pendingResponses == 0) {
+                // The stream has ended, so this request could be stored but never acknowledged.
+                return;
+            }
             pendingResponses++;
             availableCredit = creditBytes;
             overrun = size > creditBytes;
