@@ -132,7 +132,6 @@ final class BankHarness {
     }
 
     private int sendTransfers() {
-
         var receipts = new ArrayList<CompletableFuture<?>>();
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             while (isSending) {

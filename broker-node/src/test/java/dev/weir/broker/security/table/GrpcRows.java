@@ -313,7 +313,8 @@ record GrpcRows(SecretTopicCluster cluster) {
                 request(TransactionServiceGrpc.getListTransactionsMethod(), "").with(ROUTED),
                 request(TransactionServiceGrpc.getDescribeTransactionMethod(), committed)
                         .with(LISTS_TOPICS, ROUTED),
-                request(TransactionServiceGrpc.getAbortTransactionMethod(), unused).with(ROUTED));
+                // The id has no open transaction, so the node has no abort to pass on.
+                request(TransactionServiceGrpc.getAbortTransactionMethod(), unused));
     }
 
     private static List<Row> internal() {
