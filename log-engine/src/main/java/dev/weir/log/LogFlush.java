@@ -9,9 +9,8 @@ import dev.weir.log.segment.SegmentFlush;
 
 import org.jspecify.annotations.Nullable;
 
-import java.nio.file.Path;
-import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Objects;
 
 /// Flushes the dirty segments and the metadata files of one partition log to disk. This
 /// implementation of [FlushTicket] holds the state captured when the flush began, and the error, if
@@ -24,7 +23,10 @@ final class LogFlush implements FlushTicket {
     private final boolean isCoveredByVolume;
     private boolean completed;
     private @Nullable LogException error;
-    // Written last, to publish `error`.
+    // A missing error does not mean success: an unexpected exception can leave none.
+    private boolean isFlushed;
+
+    // Written last, to publish `error` and `isFlushed`.
     private volatile boolean hasRun;
 
     /// @param isCoveredByVolume whether the directory's [Disk.Volume] reports the errors of all
@@ -73,38 +75,25 @@ final class LogFlush implements FlushTicket {
 
     /// Runs the given first flushes with a single flush of the file system.
     static void runAsGroup(List<LogFlush> flushes, Disk.Volume volume) {
-        var errors = new IdentityHashMap<LogFlush, LogException>();
         for (var flush : flushes) {
             try {
                 flush.writeEpochs();
             } catch (LogException e) {
-                errors.put(flush, e);
+                flush.error = e;
             }
         }
-        // Assume failure, so that an unexpected exception cannot make any flush count as
-        // successful.
-        @Nullable LogException failure =
-                new LogException.DiskFailedException(Path.of(""), "flush", null);
         try {
             volume.flush();
-            failure = null;
+            flushes.forEach(flush -> flush.isFlushed = true);
         } catch (LogException e) {
-            failure = e;
+            flushes.forEach(flush -> flush.error = Objects.requireNonNullElse(flush.error, e));
         } finally {
-            for (var flush : flushes) {
-                var writeError = errors.get(flush);
-                flush.error = writeError != null ? writeError : failure;
-                flush.hasRun = true;
-            }
+            flushes.forEach(flush -> flush.hasRun = true);
         }
     }
 
     @Override
     public void run() {
-        // Assume failure, so that an unexpected exception cannot make the flush count as
-        // successful.
-        @Nullable LogException outcome =
-                new LogException.DiskFailedException(files.directory(), "flush", null);
         try {
             scope.parts().forEach(SegmentFlush::run);
             if (scope.parts().stream().anyMatch(SegmentFlush::entryDirty)) {
@@ -113,14 +102,13 @@ final class LogFlush implements FlushTicket {
             }
             stateFiles.write(scope.generation(), scope.epochs(), scope.snapshots());
             stateFiles.storeAbortedChunks(scope.generation());
-            outcome = null;
+            isFlushed = true;
         } catch (LogException e) {
-            outcome = e;
+            error = e;
         } catch (Throwable e) {
-            outcome = new LogException.DiskFailedException(files.directory(), "flush", e);
+            error = new LogException.DiskFailedException(files.directory(), "flush", e);
             throw e;
         } finally {
-            error = outcome;
             hasRun = true;
         }
     }
@@ -154,6 +142,8 @@ final class LogFlush implements FlushTicket {
         }
         completed = true;
         scope.parts().forEach(SegmentFlush::release);
-        return error;
+        return error != null || isFlushed
+                ? error
+                : new LogException.DiskFailedException(files.directory(), "flush", null);
     }
 }
