@@ -425,10 +425,13 @@ final class NodeConnections implements AutoCloseable {
     }
 
     private void awaitConnection(String address) {
-        if (isClosed) {
+        NodeChannel channel;
+        try {
+            channel = channel(address);
+        } catch (ClientException.Closed e) {
+            // Another thread can close the client at any time, so a prior check would not suffice.
             return;
         }
-        var channel = channel(address);
         var state = channel.getState(true);
         if (state == ConnectivityState.READY) {
             if (verifier.isTrusted(address)) {
