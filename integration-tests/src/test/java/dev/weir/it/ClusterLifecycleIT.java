@@ -3,8 +3,12 @@ package dev.weir.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
 
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -14,6 +18,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 
 /// Takes a cluster under load through the procedures of the operations guides: a rolling upgrade, a
@@ -57,6 +64,7 @@ class ClusterLifecycleIT {
                 load.takeLongestPartitionGapMs();
                 load.takeLongestLatencyMs();
                 step("rolling upgrade", load, () -> upgrade(cluster));
+                assertEveryNodeServesTransactions(cluster, client);
                 step("new node", load, () -> addNode(cluster, client));
                 step("decommission", load, () -> decommission(cluster, client));
                 step("voter replacement", load, () -> replaceVoter(cluster, client));
@@ -84,6 +92,37 @@ class ClusterLifecycleIT {
             cluster.run("cluster", "health", "--wait").assertSucceeded();
         }
         cluster.run("cluster", "upgrade", "--finalize", "--yes").assertSucceeded();
+    }
+
+    /// Commits a transaction of each protocol through each node.
+    private static void assertEveryNodeServesTransactions(
+            ProcessCluster cluster, WeirClient client) {
+        var topic = "transactions";
+        cluster.createTopic(client, topic, 1);
+        var expected = new ArrayList<String>();
+        for (var node : cluster.nodes()) {
+            var grpcId = "grpc-" + node.id();
+            try (var nodeClient = WeirClient.connect(ConnectionConfig.of(node.address()));
+                    var transactions = nodeClient.transactions(grpcId)) {
+                transactions.run(each -> each.send(ProducerRecord.ofUtf8(topic, grpcId)));
+            }
+            var kafkaId = "kafka-" + node.id();
+            Map<String, Object> config =
+                    Map.of("bootstrap.servers", node.address(), "transactional.id", kafkaId);
+            try (var producer =
+                    new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+                producer.initTransactions();
+                producer.beginTransaction();
+                var _ =
+                        producer.send(
+                                new org.apache.kafka.clients.producer.ProducerRecord<>(
+                                        topic, kafkaId));
+                producer.commitTransaction();
+            }
+            expected.addAll(List.of(grpcId, kafkaId));
+        }
+        var read = cluster.run("consume", topic, "--from-beginning", "--until-end");
+        assertThat(read.assertSucceeded().outText().lines()).containsExactlyElementsOf(expected);
     }
 
     private static void addNode(ProcessCluster cluster, WeirClient client) {
