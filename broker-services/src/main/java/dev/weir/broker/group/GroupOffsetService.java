@@ -97,7 +97,8 @@ public final class GroupOffsetService {
     public record FetchedOffset(
             String topic, TopicIdPartition partition, long offset, String metadata) {}
 
-    /// Returns a group's committed offsets. A group that does not exist has none.
+    /// Returns a group's committed offsets. A group that does not exist has none. Waits briefly if
+    /// the coordinator is loading, because librdkafka passes `NOT_COORDINATOR` to the application.
     ///
     /// @param topics null for all topics that have offsets and that the caller may describe
     /// @param requiresStable whether to wait briefly for the transactions that have an offset for a
@@ -114,7 +115,7 @@ public final class GroupOffsetService {
                                 ? new GroupEvent.StableOffsetFetch(id, requested(topics, caller))
                                 : new GroupEvent.OffsetFetch(id);
         return router.authorize(caller, Operation.DESCRIBE, group)
-                .thenCompose(_ -> router.submit(group, event))
+                .thenCompose(_ -> router.submitRead(group, event))
                 .thenApply(
                         effect -> {
                             var response = (GroupEffect.OffsetFetchResponse) effect;
