@@ -20,9 +20,10 @@ import java.util.function.Supplier;
 ///
 /// Not thread-safe.
 final class ProducerParticipation<W> {
-    /// Short, because the responses of a Kafka connection are ordered: one waiting write delays
-    /// those for all other partitions.
-    private static final long MAX_WAIT_MS = 1_000;
+    /// A grant needs a flush at the coordinator, so the wait must outlast a stall of a disk or a
+    /// JVM. It is limited because the responses of a Kafka connection are ordered: one waiting
+    /// write delays those for all other partitions.
+    private static final long MAX_WAIT_MS = 5_000;
 
     private static final int MAX_WAITING_WRITES = 16;
 

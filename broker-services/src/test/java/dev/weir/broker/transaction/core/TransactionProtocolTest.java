@@ -201,6 +201,8 @@ class TransactionProtocolTest {
         first.offer(identity, "a");
         cluster.advance(500);
         first.offer(identity, "b");
+        cluster.advance(4_000);
+        assertThat(first.rejections).as("rejections during a stall of 4.5 s").isEmpty();
         cluster.advance(500);
 
         assertThat(first.rejections)
