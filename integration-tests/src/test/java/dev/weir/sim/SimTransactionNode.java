@@ -336,7 +336,7 @@ final class SimTransactionNode implements SimulationEngine.Process, CoordinatorE
     /// Passes a client's request to the transaction coordinator.
     void submit(TransactionEvent.Request request, CoordinatorListener<TransactionEffect> listener) {
         broker().transactions()
-                .submit(
+                .submitWhenLoaded(
                         _ -> simulation.shardOf(request.transactionalId()),
                         request.callId(),
                         request,

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -35,6 +36,9 @@ public final class CoordinatorRuntime<
 
     /// The longest pause between two checks for timeouts. A known deadline shortens it.
     private static final long TICK_MS = 100;
+
+    /// The pause while calls wait for a shard.
+    private static final long LOADING_TICK_MS = 10;
 
     /// Creates the shards of a coordinator.
     @FunctionalInterface
@@ -62,6 +66,7 @@ public final class CoordinatorRuntime<
     private final Definition<S, F, R> definition;
     private final CoordinatorEnvironment environment;
     private final Map<TopicIdPartition, ShardRuntime<S, E, F, R>> shards = new HashMap<>();
+    private final WaitingCalls waitingCalls = new WaitingCalls();
     private final AtomicLong lastCallId = new AtomicLong(CoordinatorShard.Effect.NO_CALL);
     private final AtomicBoolean isImagePending = new AtomicBoolean();
     private volatile boolean isClosed;
@@ -93,19 +98,72 @@ public final class CoordinatorRuntime<
             CoordinatorListener<F> listener) {
         environment.execute(
                 () -> {
-                    var topic = definition.topic().find(environment.image());
-                    var shard = topic.map(partitionOf).map(shards::get).orElse(null);
-                    if (shard != null) {
-                        // Apply the latest image first, so that a topic that this node already
-                        // knows is not mistaken for a deleted one.
-                        shard.applyLatestImage();
-                    }
-                    if (shard != null && shard.isActive()) {
-                        shard.submit(callId, event, listener);
-                    } else {
+                    if (!trySubmit(partitionOf, callId, event, listener)) {
                         listener.onNotAccepted();
                     }
                 });
+    }
+
+    /// Like [#submit], for a call of a client. If this node is about to become the coordinator, the
+    /// call waits up to two seconds for its shard, because some clients do not retry.
+    public void submitWhenLoaded(
+            Function<TopicImage, TopicIdPartition> partitionOf,
+            long callId,
+            E event,
+            CoordinatorListener<F> listener) {
+        BooleanSupplier attempt =
+                () -> {
+                    if (trySubmit(partitionOf, callId, event, listener)) {
+                        return true;
+                    }
+                    if (mayBecomeCoordinator(partitionOf)) {
+                        return false;
+                    }
+                    listener.onNotAccepted();
+                    return true;
+                };
+        environment.execute(
+                () -> {
+                    long nowMs = environment.now().nowMs();
+                    waitingCalls.retry(nowMs);
+                    if (!attempt.getAsBoolean()) {
+                        waitingCalls.add(attempt, listener::onNotAccepted, nowMs);
+                        scheduleTickIn(LOADING_TICK_MS);
+                    }
+                });
+    }
+
+    /// Submits an event if its shard is active.
+    private boolean trySubmit(
+            Function<TopicImage, TopicIdPartition> partitionOf,
+            long callId,
+            E event,
+            CoordinatorListener<F> listener) {
+        var topic = definition.topic().find(environment.image());
+        var shard = topic.map(partitionOf).map(shards::get).orElse(null);
+        if (shard != null) {
+            // Apply the latest image first, so that a topic that this node already knows is not
+            // mistaken for a deleted one.
+            shard.applyLatestImage();
+        }
+        if (shard != null && shard.isActive()) {
+            shard.submit(callId, event, listener);
+            return true;
+        }
+        return false;
+    }
+
+    /// A node that does not know the topic yet may be its newly elected leader.
+    private boolean mayBecomeCoordinator(Function<TopicImage, TopicIdPartition> partitionOf) {
+        var image = environment.image();
+        return !isClosed
+                && definition
+                        .topic()
+                        .find(image)
+                        .map(partitionOf)
+                        .flatMap(image.topics()::partition)
+                        .map(state -> state.isLedBy(nodeId))
+                        .orElse(true);
     }
 
     /// Runs a query on each shard, whose state may include changes that are not committed yet.
@@ -171,6 +229,10 @@ public final class CoordinatorRuntime<
             }
         }
         epochs.forEach(this::coordinate);
+        waitingCalls.retry(environment.now().nowMs());
+        if (!waitingCalls.isEmpty()) {
+            scheduleTickIn(LOADING_TICK_MS);
+        }
     }
 
     private void coordinate(TopicIdPartition id, int leaderEpoch) {

@@ -102,6 +102,19 @@ public final class GroupCoordinator implements AutoCloseable {
                 listener);
     }
 
+    /// Like [#submit], for a call; see [CoordinatorRuntime#submitWhenLoaded].
+    void submitWhenLoaded(
+            String group,
+            long callId,
+            GroupEvent event,
+            CoordinatorListener<GroupEffect> listener) {
+        runtime.submitWhenLoaded(
+                topic -> CoordinatorTopic.partitionOf(group, topic),
+                callId,
+                new Input(group, event),
+                listener);
+    }
+
     /// Passes a transaction coordinator's message to the shard of its participant, a partition of
     /// [#OFFSETS_TOPIC]. It is dropped unless this node has loaded that shard.
     public void onTransactionMessage(TransactionMessage.ToParticipant message) {

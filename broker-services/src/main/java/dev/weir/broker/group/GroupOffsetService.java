@@ -115,7 +115,7 @@ public final class GroupOffsetService {
                                 ? new GroupEvent.StableOffsetFetch(id, requested(topics, caller))
                                 : new GroupEvent.OffsetFetch(id);
         return router.authorize(caller, Operation.DESCRIBE, group)
-                .thenCompose(_ -> router.submitRead(group, event))
+                .thenCompose(_ -> router.submit(group, event))
                 .thenApply(
                         effect -> {
                             var response = (GroupEffect.OffsetFetchResponse) effect;

@@ -7,7 +7,6 @@ import dev.weir.broker.coordinator.CoordinatorListener;
 import dev.weir.broker.coordinator.CoordinatorRouter;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupError;
 import dev.weir.broker.group.core.GroupEvent;
@@ -41,9 +40,6 @@ public record GroupRouter(
         MetadataSource metadata,
         LeaderRouter leaders,
         AccessControl access) {
-
-    private static final long LOAD_TIMEOUT_MS = 2_000;
-    private static final long LOAD_POLL_INTERVAL_MS = 20;
 
     /// Returns the group's partition, creating the offsets topic if necessary.
     ///
@@ -93,7 +89,7 @@ public record GroupRouter(
         return routes().call(caller, target, retry, request);
     }
 
-    /// Submits a request to this node's coordinator.
+    /// Submits a request to this node's coordinator, and waits for it if it is loading.
     ///
     /// @param event creates the event from the call id
     /// @return completes on the coordinator thread; fails with an [ApiException]: the coordinator's
@@ -107,7 +103,7 @@ public record GroupRouter(
     CompletableFuture<GroupEffect> submit(
             String group, long callId, Retry retry, LongFunction<GroupEvent> event) {
         var result = new CompletableFuture<GroupEffect>();
-        coordinator.submit(
+        coordinator.submitWhenLoaded(
                 group,
                 callId,
                 event.apply(callId),
@@ -140,35 +136,6 @@ public record GroupRouter(
                     }
                 });
         return result;
-    }
-
-    /// Like [#submit(String, LongFunction)], for a request that changes nothing. If this node is
-    /// about to become the coordinator, the request waits for that for up to two seconds.
-    CompletableFuture<GroupEffect> submitRead(String group, LongFunction<GroupEvent> event) {
-        return submitRead(group, event, leaders.scheduler().nowMs() + LOAD_TIMEOUT_MS);
-    }
-
-    private CompletableFuture<GroupEffect> submitRead(
-            String group, LongFunction<GroupEvent> event, long deadlineMs) {
-        var scheduler = leaders.scheduler();
-        return submit(group, event)
-                .exceptionallyCompose(
-                        failure -> {
-                            if (!isLoading(group, failure) || scheduler.nowMs() >= deadlineMs) {
-                                return CompletableFuture.failedFuture(failure);
-                            }
-                            return CompletableFuture.runAsync(
-                                            () -> {},
-                                            task -> scheduler.schedule(LOAD_POLL_INTERVAL_MS, task))
-                                    .thenCompose(_ -> submitRead(group, event, deadlineMs));
-                        });
-    }
-
-    /// A node that does not know the offsets topic yet may be its newly elected leader.
-    private boolean isLoading(String group, Throwable failure) {
-        return failure instanceof ApiException rejection
-                && rejection.error().reason() == ErrorReason.NOT_COORDINATOR
-                && routes().state(group).map(state -> state.isLedBy(nodeId)).orElse(true);
     }
 
     /// Returns the snapshot of a group that this node coordinates. The caller must authorize the

@@ -219,7 +219,7 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
         if (callCounts.incrementAndGet(shard) > MAX_CALLS_PER_SHARD) {
             call.complete(Optional.of(new TransactionResult.Overloaded("waiting requests")));
         } else {
-            current.runtime.submit(
+            current.runtime.submitWhenLoaded(
                     topic -> new TopicIdPartition(topic.topicId(), shard), callId, request, call);
         }
         return call.result;

@@ -146,6 +146,52 @@ class CoordinatorRuntimeTest {
     }
 
     @Test
+    void callsWaitForALoadingShard() {
+        store(7, 0);
+        environment.isHighWatermarkReady = false;
+        createTopic();
+        var first = addWhenLoaded(1);
+        var second = addWhenLoaded(2);
+        environment.runFor(WaitingCalls.MAX_WAIT_MS / 2);
+        assertThat(first.received).isEmpty();
+
+        environment.isHighWatermarkReady = true;
+        environment.runFor(100);
+        environment.commit();
+        environment.commit();
+
+        assertThat(first.received).containsExactly(8L);
+        assertThat(second.received).containsExactly(10L);
+    }
+
+    @Test
+    void waitForAShardIsLimitedInTimeAndNumber() {
+        environment.isHighWatermarkReady = false;
+        createTopic();
+        var first = addWhenLoaded(1);
+        for (int i = 1; i < WaitingCalls.MAX_CALLS; i++) {
+            addWhenLoaded(1);
+        }
+
+        assertThat(addWhenLoaded(1).isAccepted).isFalse();
+        assertThat(first.received).isEmpty();
+        environment.runFor(WaitingCalls.MAX_WAIT_MS + 100);
+        assertThat(first.isAccepted).isFalse();
+    }
+
+    @Test
+    void waitForAShardEndsWhenAnotherNodeIsElected() {
+        environment.isHighWatermarkReady = false;
+        createTopic();
+        var waiting = addWhenLoaded(1);
+
+        elect(OTHER_NODE);
+
+        assertThat(waiting.isAccepted).isFalse();
+        assertThat(addWhenLoaded(1).isAccepted).isFalse();
+    }
+
+    @Test
     void servesNothingUntilMetadataIsAsNewAsRecords() {
         store(7, environment.image.offset() + 2);
         createTopic();
@@ -369,6 +415,18 @@ class CoordinatorRuntimeTest {
 
     private Client add(long amount) {
         return submit(amount, false, new Client());
+    }
+
+    private Client addWhenLoaded(long amount) {
+        var client = new Client();
+        long callId = runtime.nextCallId();
+        runtime.submitWhenLoaded(
+                topic -> CoordinatorTopic.partitionOf("key", topic),
+                callId,
+                new CounterShard.Add(callId, amount, false),
+                client);
+        environment.runFor(0);
+        return client;
     }
 
     private Client openStream() {
