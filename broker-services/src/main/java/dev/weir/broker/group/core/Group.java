@@ -137,7 +137,7 @@ final class Group {
             case GroupEvent.TransactionalCommit request -> {
                 // A read that has waited for the previous transaction must not see this one.
                 respondToOffsetReads(result);
-                transactionalOffsets().add(request, image, result);
+                transactionalOffsets(image).add(request, result);
             }
             case GroupEvent.AlterOffsets request -> {
                 boolean existed = !hasNoState();
@@ -161,8 +161,8 @@ final class Group {
     }
 
     /// Returns the rules for the group's pending offsets.
-    TransactionalOffsets transactionalOffsets() {
-        return new TransactionalOffsets(name, contents, consumers, classic);
+    TransactionalOffsets transactionalOffsets(ClusterImage image) {
+        return new TransactionalOffsets(name, contents, consumers, classic, image);
     }
 
     /// Returns whether an open transaction has offsets for the group.
@@ -177,7 +177,7 @@ final class Group {
             ClusterImage image,
             long wallMs,
             CoordinatorResult result) {
-        transactionalOffsets().end(producerId, isCommit, image, wallMs, result);
+        transactionalOffsets(image).end(producerId, isCommit, wallMs, result);
         footprint.update(hasNoState());
     }
 

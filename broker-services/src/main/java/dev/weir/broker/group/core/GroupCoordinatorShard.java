@@ -239,6 +239,11 @@ public final class GroupCoordinatorShard
         }
 
         @Override
+        public ClusterImage image() {
+            return image;
+        }
+
+        @Override
         public CoordinatorResult result() {
             return pending;
         }

@@ -4,6 +4,7 @@ package dev.weir.broker.group.core;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionParticipant;
@@ -54,6 +55,9 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         /// Commits or discards a producer's pending offsets in a group.
         void endTransaction(String name, long producerId, boolean isCommit, long wallMs);
 
+        /// Returns the shard's latest metadata image.
+        ClusterImage image();
+
         /// Returns the result that is being accumulated.
         CoordinatorResult result();
     }
@@ -89,7 +93,7 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         var open = new TreeSet<ProducerIdentity>();
         loaded.forEach(
                 (name, group) -> {
-                    for (var pending : group.transactionalOffsets().all()) {
+                    for (var pending : group.transactionalOffsets(groups.image()).all()) {
                         open.add(pending.producer());
                         index(pending.producerId(), name);
                     }
@@ -129,7 +133,7 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         if (group == null || (!group.hasPendingOffsets() && delayed.isEmpty())) {
             return false;
         }
-        var offsets = group.transactionalOffsets();
+        var offsets = group.transactionalOffsets(groups.image());
         var blocking = offsets.blocking(input.event());
         if (blocking.isEmpty() && !delayed.hasEarlierCommit(input)) {
             return false;
@@ -169,7 +173,7 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
     /// Looks for pending offsets whose member is gone. Called after a group was reconciled.
     void onReconciled(Group group, CoordinatorTimestamp now) {
         time = now;
-        var offsets = group.transactionalOffsets();
+        var offsets = group.transactionalOffsets(groups.image());
         for (var pending : offsets.all()) {
             if (pending.isStreamMember() && offsets.isMemberGone(pending)) {
                 participant.requestAbort(pending.producerId(), now.nowMs());
@@ -209,7 +213,7 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         var group = groups.find(write.group());
         boolean isPending =
                 group != null
-                        && group.transactionalOffsets().all().stream()
+                        && group.transactionalOffsets(groups.image()).all().stream()
                                 .anyMatch(pending -> pending.producerId() == producerId);
         if (isPending) {
             index(producerId, write.group());
@@ -238,7 +242,8 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         groups.result().keepOrder();
         // The participant admits the producer's next offsets as soon as this method returns.
         for (var name : names) {
-            var offsets = Objects.requireNonNull(groups.find(name)).transactionalOffsets();
+            var offsets =
+                    Objects.requireNonNull(groups.find(name)).transactionalOffsets(groups.image());
             delayed.takeReady(name, event -> !offsets.blocking(event).isEmpty())
                     .forEach(this::resume);
         }

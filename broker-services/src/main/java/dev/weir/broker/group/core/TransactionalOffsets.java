@@ -2,6 +2,7 @@
 package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicGroup;
+import dev.weir.broker.group.classic.core.ClassicGroupError;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 
@@ -24,11 +25,12 @@ record TransactionalOffsets(
         String group,
         PersistentGroupState contents,
         ConsumerGroup consumers,
-        ClassicGroup classic) {
+        ClassicGroup classic,
+        ClusterImage image) {
 
     /// Stores all offsets of a commit as pending, or none, and responds. Offsets of deleted topics
     /// are omitted. The producer must be allowed to write.
-    void add(GroupEvent.TransactionalCommit commit, ClusterImage image, CoordinatorResult result) {
+    void add(GroupEvent.TransactionalCommit commit, CoordinatorResult result) {
         var error = validateMember(commit);
         if (error.isEmpty() && !blocking(commit).isEmpty()) {
             error = Optional.of(GroupError.OFFSETS_PENDING);
@@ -76,6 +78,10 @@ record TransactionalOffsets(
         // Unlike a plain commit, this is accepted while the group awaits its assignment, as in
         // Kafka: the next owner fetches stable offsets.
         return classic.validateGeneration(identity)
+                .filter(
+                        error ->
+                                error != ClassicGroupError.ILLEGAL_GENERATION
+                                        || !hasRetainedAll(commit))
                 .map(
                         error ->
                                 switch (error) {
@@ -85,14 +91,24 @@ record TransactionalOffsets(
                                 });
     }
 
+    private boolean hasRetainedAll(GroupEvent.TransactionalCommit commit) {
+        var isRetained = classic.retainedPartitions(commit.identity());
+        return commit.offsets().keySet().stream()
+                .allMatch(
+                        partition ->
+                                image.topics()
+                                        .topic(partition.topicId())
+                                        .filter(
+                                                topic ->
+                                                        isRetained.test(
+                                                                topic.name(),
+                                                                partition.partition()))
+                                        .isPresent());
+    }
+
     /// Commits or discards a producer's pending offsets. They replace any offset that was committed
     /// in the meantime, and their retention starts now.
-    void end(
-            long producerId,
-            boolean isCommit,
-            ClusterImage image,
-            long wallMs,
-            CoordinatorResult result) {
+    void end(long producerId, boolean isCommit, long wallMs, CoordinatorResult result) {
         var ended = new TreeMap<>(contents.pendingOffsets());
         ended.values().removeIf(pending -> pending.producerId() != producerId);
         ended.forEach(

@@ -22,6 +22,8 @@ import dev.weir.replica.core.TransactionRejection;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -201,6 +203,45 @@ class GroupTransactionsTest {
                 .isEqualTo(GroupError.UNKNOWN_MEMBER);
         assertThat(groups.snapshot().pendingOffsets()).isEmpty();
         assertThat(result(producer.send(before, kept, 1))).isEqualTo(ACCEPTED);
+    }
+
+    @Test
+    void olderGenerationIsAcceptedForAPartitionThatACooperativeMemberKept() {
+        var first = joinConsumer();
+        assign(first, 0, 1);
+        var second = rejoin(first, 0, 1);
+        assertThat(result(producer.send(first, T1, 1))).as("before SyncGroup").isEqualTo(ACCEPTED);
+        assign(second, 0);
+        var third = rejoin(second, 0);
+        assign(third, 0, 1);
+        var fourth = rejoin(third, 0, 1);
+        assign(fourth, 0, 1);
+
+        assertThat(result(producer.send(first, T0, 2))).isEqualTo(ACCEPTED);
+        assertThat(result(producer.send(third, T1, 2))).isEqualTo(ACCEPTED);
+        assertThat(result(producer.send(second, T1, 3))).isEqualTo(GroupError.FENCED_EPOCH);
+        assertThat(result(producer.send(GROUP, 0, first, Map.of(T0, 3L, T1, 3L))))
+                .isEqualTo(GroupError.FENCED_EPOCH);
+        var future = new MemberIdentity("c1", "", fourth.generation() + 1);
+        assertThat(result(producer.send(future, T0, 3))).isEqualTo(GroupError.FENCED_EPOCH);
+        producer.commit();
+        assertThat(committed()).isEqualTo(Map.of(T0, 2L, T1, 2L));
+    }
+
+    @Test
+    void olderGenerationIsRefusedForAPartitionThatWasRevokedOrMoved() {
+        var first = joinConsumer();
+        assign(first, 0, 1);
+
+        // The member gives up partition 0, as an eager consumer does, and loses partition 1.
+        var second = rejoin(first, 1);
+        assertThat(result(producer.send(first, T0, 1))).isEqualTo(GroupError.FENCED_EPOCH);
+        assign(second, 0);
+        assertThat(result(producer.send(first, T1, 1))).isEqualTo(GroupError.FENCED_EPOCH);
+        assign(rejoin(second, 0), 0);
+
+        assertThat(result(producer.send(first, T0, 1))).isEqualTo(GroupError.FENCED_EPOCH);
+        assertThat(result(producer.send(second, T0, 1))).isEqualTo(ACCEPTED);
     }
 
     @Test
@@ -566,11 +607,16 @@ class GroupTransactionsTest {
         return identity;
     }
 
-    private static GroupEvent classicJoin(long callId, String memberId) {
-        var protocols = List.of(new ClassicProtocol("range", OpaqueBytes.EMPTY));
+    private static GroupEvent classicJoin(long callId, String newMemberId) {
+        return classicJoin(callId, newMemberId, "", OpaqueBytes.EMPTY);
+    }
+
+    private static GroupEvent classicJoin(
+            long callId, String newMemberId, String memberId, OpaqueBytes metadata) {
+        var protocols = List.of(new ClassicProtocol("range", metadata));
         var member =
                 new ClassicMember(
-                        "",
+                        memberId,
                         "",
                         "classic",
                         "localhost",
@@ -580,7 +626,41 @@ class GroupTransactionsTest {
                         0,
                         OpaqueBytes.EMPTY);
         return new GroupEvent.Classic(
-                new ClassicRequest.Join(callId, memberId, member, "consumer", false, true));
+                new ClassicRequest.Join(callId, newMemberId, member, "consumer", false, true));
+    }
+
+    /// Joins as the only member, `c1`, and returns its identity. SyncGroup must follow.
+    private MemberIdentity joinConsumer() {
+        call(id -> classicJoin(id, "c1", "", subscription()));
+        groups.advanceTime(GroupCoordinatorSettings.INITIAL_REBALANCE_DELAY_MS);
+        return new MemberIdentity("c1", "", groups.snapshot().classic().generation().number());
+    }
+
+    /// Starts the next generation, with a member that reports partitions of topic `t` as owned.
+    private MemberIdentity rejoin(MemberIdentity member, int... owned) {
+        call(id -> classicJoin(id, "", member.memberId(), subscription(owned)));
+        return new MemberIdentity(member.memberId(), "", member.generation() + 1);
+    }
+
+    private void assign(MemberIdentity member, int... partitions) {
+        var assignment = putPartitions(ByteBuffer.allocate(64).putShort((short) 0), partitions);
+        var assignments = Map.of(member.memberId(), assignment);
+        call(
+                id ->
+                        new GroupEvent.Classic(
+                                new ClassicRequest.Sync(id, member, "", "", assignments)));
+    }
+
+    /// Encodes version 1 of a consumer's subscription, without topics and user data.
+    private static OpaqueBytes subscription(int... owned) {
+        return putPartitions(
+                ByteBuffer.allocate(64).putShort((short) 1).putInt(0).putInt(-1), owned);
+    }
+
+    private static OpaqueBytes putPartitions(ByteBuffer bytes, int... partitions) {
+        bytes.putInt(1).putShort((short) 1).put((byte) 't').putInt(partitions.length);
+        Arrays.stream(partitions).forEach(bytes::putInt);
+        return OpaqueBytes.of(Arrays.copyOf(bytes.array(), bytes.position()));
     }
 
     private long call(LongFunction<GroupEvent> event) {

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 
 /// The state machine of one group that uses Kafka's classic rebalance protocol, in which one of the
 /// members computes the assignment.
@@ -20,7 +21,8 @@ import java.util.Optional;
 /// their next request, stop their work, and rejoin.
 ///
 /// **Invariant:** only members of the current generation can commit offsets, and no member receives
-/// its assignment before all assignments are persisted.
+/// its assignment before all assignments are persisted. A member's transaction may name an earlier
+/// generation for its [RetainedPartitions].
 ///
 /// Not thread-safe: driven by the group's shard.
 public final class ClassicGroup {
@@ -432,6 +434,21 @@ public final class ClassicGroup {
         } else {
             rebalance.maybeCompleteJoin(nowMs, output);
         }
+    }
+
+    /// Returns a test of whether a consumer has owned a partition without interruption since the
+    /// earlier generation that `identity` names. Its arguments are the topic and the partition
+    /// index. A new coordinator knows of no generation before the member's latest assignment.
+    public BiPredicate<String, Integer> retainedPartitions(ClassicRequest.MemberIdentity identity) {
+        var session = sessions.find(identity.memberId());
+        var current = rebalance.generation();
+        if (session == null
+                || identity.generation() >= current.number()
+                || !current.protocolType().equals(ConsumerProtocolParser.PROTOCOL_TYPE)) {
+            return (_, _) -> false;
+        }
+        return session.retained()
+                .ownedSince(session.member(), current.protocol(), identity.generation());
     }
 
     /// Returns an error unless `identity` is a member of the current generation.

@@ -13,7 +13,9 @@ final class ClassicHeapSizes {
     private static final int MEMBER_BYTES = 1_000;
     private static final int PROTOCOL_BYTES = 96;
     private static final int TOPIC_BYTES = 64;
-    private static final int PARTITION_BYTES = 128;
+
+    /// Includes the partition's entry in [RetainedPartitions].
+    private static final int PARTITION_BYTES = 192;
 
     private ClassicHeapSizes() {}
 

@@ -9,6 +9,7 @@ final class ClassicMemberSession {
     private static final long NONE = -1;
 
     private ClassicMember member;
+    private RetainedPartitions retained = RetainedPartitions.NONE;
     private long joinCallId = NONE;
     private long syncCallId = NONE;
 
@@ -29,6 +30,15 @@ final class ClassicMemberSession {
 
     void setMember(ClassicMember next) {
         member = next;
+    }
+
+    RetainedPartitions retained() {
+        return retained;
+    }
+
+    /// Notes which partitions the member keeps. Must be called before its assignment is replaced.
+    void retainPartitions(String protocol, OpaqueBytes nextAssignment) {
+        retained = retained.afterAssignment(member, protocol, nextAssignment);
     }
 
     /// Records a JoinGroup request that waits for the next generation.

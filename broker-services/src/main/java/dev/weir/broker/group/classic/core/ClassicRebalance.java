@@ -256,6 +256,7 @@ final class ClassicRebalance {
         for (var session : members) {
             var assignment =
                     assignments.getOrDefault(session.member().memberId(), OpaqueBytes.EMPTY);
+            session.retainPartitions(generation.protocol(), assignment);
             sessions.update(
                     session, session.member().withAssignment(generation.number(), assignment));
         }

@@ -11,13 +11,14 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Parses the subscriptions and assignments that Kafka consumers exchange in a classic group, so
-/// that `weir group describe` can show them. Only the leading fields are read, which are the same
-/// in all versions. Stateless.
+/// Parses the subscriptions and assignments that Kafka consumers exchange in a classic group. Only
+/// the leading fields are read, which are the same in all versions that have them. Stateless.
 ///
 /// ```
 ///   metadata:   version (2 bytes) | topics (4) | for each: length (2), name
-///   assignment: version (2 bytes) | topics (4) | for each: length (2), name, partitions (4), numbers (4 each)
+///               | from version 1: length (4), user data | owned partitions
+///   assignment: version (2 bytes) | partitions
+///   partitions: topics (4) | for each: length (2), name, count (4), numbers (4 each)
 /// ```
 public final class ConsumerProtocolParser {
 
@@ -48,17 +49,27 @@ public final class ConsumerProtocolParser {
         try {
             var bytes = assignment.buffer();
             bytes.getShort();
-            int count = readCount(bytes, Short.BYTES);
-            var partitions = new TreeMap<String, SortedSet<Integer>>();
-            for (int i = 0; i < count; i++) {
-                var numbers = partitions.computeIfAbsent(readName(bytes), _ -> new TreeSet<>());
-                for (int remaining = readCount(bytes, Integer.BYTES); remaining > 0; remaining--) {
-                    numbers.add(bytes.getInt());
-                }
-            }
-            return Optional.of(partitions);
+            return Optional.of(readPartitions(bytes));
         } catch (BufferUnderflowException _) {
             return Optional.empty();
+        }
+    }
+
+    /// Returns the partitions that a joining member reports as owned (KIP-429), by topic; none if
+    /// `metadata` has version 0 or cannot be parsed.
+    static SortedMap<String, SortedSet<Integer>> ownedPartitions(OpaqueBytes metadata) {
+        try {
+            var bytes = metadata.buffer();
+            if (bytes.getShort() < 1) {
+                return new TreeMap<>();
+            }
+            for (int remaining = readCount(bytes, Short.BYTES); remaining > 0; remaining--) {
+                var _ = readName(bytes);
+            }
+            int userDataBytes = Math.clamp(bytes.getInt(), 0, bytes.remaining());
+            return readPartitions(bytes.position(bytes.position() + userDataBytes));
+        } catch (BufferUnderflowException _) {
+            return new TreeMap<>();
         }
     }
 
@@ -87,6 +98,17 @@ public final class ConsumerProtocolParser {
         } catch (BufferUnderflowException _) {
             return 0;
         }
+    }
+
+    private static SortedMap<String, SortedSet<Integer>> readPartitions(ByteBuffer bytes) {
+        var partitions = new TreeMap<String, SortedSet<Integer>>();
+        for (int topics = readCount(bytes, Short.BYTES); topics > 0; topics--) {
+            var numbers = partitions.computeIfAbsent(readName(bytes), _ -> new TreeSet<>());
+            for (int remaining = readCount(bytes, Integer.BYTES); remaining > 0; remaining--) {
+                numbers.add(bytes.getInt());
+            }
+        }
+        return partitions;
     }
 
     /// @throws BufferUnderflowException if the count is negative or too large for the remaining
