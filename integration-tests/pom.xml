@@ -147,10 +147,10 @@
       </dependencies>
     </profile>
     <profile>
-      <!-- Tests third-party applications that need native code, kcat, or Python with confluent_kafka. -->
+      <!-- Tests third-party applications that need native code, kcat, Go, or Python with confluent_kafka. -->
       <id>ecosystem</id>
       <properties>
-        <it.test>EcosystemIT,StreamsBankIT</it.test>
+        <it.test>EcosystemIT,StreamsBankIT,TransactionalUpgradeIT</it.test>
       </properties>
       <dependencies>
         <dependency>
@@ -178,6 +178,24 @@
                   <sources>
                     <source>src/ecosystem/java</source>
                   </sources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- The last version of Kafka's Java client that keeps one epoch for all its transactions. -->
+                <id>fetch-kafka-client</id>
+                <phase>process-test-resources</phase>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <configuration>
+                  <artifact>org.apache.kafka:kafka-clients:3.9.1</artifact>
+                  <stripVersion>true</stripVersion>
+                  <outputDirectory>${project.build.directory}/kafka-clients</outputDirectory>
                 </configuration>
               </execution>
             </executions>

@@ -27,7 +27,7 @@ class FieldCasesDocTest {
                         .filter(line -> line.startsWith("| ") && !line.startsWith("| Scenario |"))
                         .toList();
         assertThat(rows).hasSizeGreaterThan(80);
-        var sources = testSources();
+        var sources = sources();
 
         for (var row : rows) {
             var cells = ROW.matcher(row);
@@ -42,12 +42,13 @@ class FieldCasesDocTest {
         }
     }
 
-    /// Returns the test source files of all modules, by file name.
-    private static Map<String, List<Path>> testSources() throws IOException {
+    /// Returns the source files of all modules, by file name.
+    private static Map<String, List<Path>> sources() throws IOException {
         var sources = new HashMap<String, List<Path>>();
         try (var modules = Files.newDirectoryStream(ROOT, Files::isDirectory)) {
             for (var module : modules) {
-                var tests = module.resolve("src/test/java");
+                // Includes the tests of profiles, such as src/ecosystem.
+                var tests = module.resolve("src");
                 if (Files.isDirectory(tests)) {
                     try (var files = Files.walk(tests)) {
                         files.forEach(

@@ -46,15 +46,7 @@ class ClusterLifecycleIT {
     @Test
     @Timeout(600)
     void clientsAreNotInterruptedByUpgradeScaleOutDecommissionAndVoterReplacement() {
-        var environment =
-                new ProcessCluster.LoopbackEnvironment() {
-                    @Override
-                    public Path binary() {
-                        return Path.of(
-                                System.getProperty("upgrade.from", WeirBinary.FILE.toString()));
-                    }
-                };
-        try (var cluster = ProcessCluster.start(directory, 3, environment);
+        try (var cluster = ProcessCluster.start(directory, 3, ProcessCluster.BEFORE_UPGRADE);
                 var client = cluster.connect()) {
             cluster.createTopic(client, TOPIC, PARTITIONS);
             try (var load =

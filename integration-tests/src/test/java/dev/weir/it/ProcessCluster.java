@@ -61,6 +61,15 @@ final class ProcessCluster implements AutoCloseable {
     /// Runs all nodes on the loopback interface.
     static final NodeEnvironment LOOPBACK = new LoopbackEnvironment();
 
+    /// Like [#LOOPBACK], with the binary that the system property `upgrade.from` names, if any.
+    static final NodeEnvironment BEFORE_UPGRADE =
+            new LoopbackEnvironment() {
+                @Override
+                public Path binary() {
+                    return Path.of(System.getProperty("upgrade.from", WeirBinary.FILE.toString()));
+                }
+            };
+
     /// Runs all nodes on the loopback interface. Tests override individual methods.
     static class LoopbackEnvironment implements NodeEnvironment {
 

@@ -1,0 +1,5 @@
+module transactionloop
+
+go 1.25.0
+
+require github.com/twmb/franz-go v1.21.5
