@@ -158,7 +158,7 @@ final class SimClientConnection {
             if (engine.isTracing()) {
                 engine.trace(node + " receives " + simulation.describe(event));
             }
-            simulation.checker().onRequest(node, event);
+            simulation.checker().onRequest(event);
             node.submit(
                     event,
                     listener(

@@ -35,7 +35,9 @@ import dev.weir.replica.shell.LocalPartition;
 import org.jspecify.annotations.Nullable;
 
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -87,6 +89,7 @@ final class SimTransactionNode implements SimulationEngine.Process, CoordinatorE
     }
 
     private final TransactionSimulation simulation;
+    private final Map<TopicIdPartition, Integer> shardEpochs = new HashMap<>();
     private final SimulationEngine engine;
     private final int id;
     private final SimTransactionLinks links;
@@ -185,8 +188,10 @@ final class SimTransactionNode implements SimulationEngine.Process, CoordinatorE
                         newRuntime(
                                 STATE_TOPIC,
                                 new TransactionRecordCodec(),
-                                (partition, _) ->
-                                        new TransactionShard(partition.partition(), settings),
+                                (partition, epoch) -> {
+                                    shardEpochs.put(partition, epoch);
+                                    return new TransactionShard(partition.partition(), settings);
+                                },
                                 this::onTransactionEffect),
                         newRuntime(
                                 GroupCoordinator.OFFSETS_TOPIC,
@@ -331,6 +336,11 @@ final class SimTransactionNode implements SimulationEngine.Process, CoordinatorE
     @Override
     public Optional<Partition> replica(TopicIdPartition partition) {
         return local(partition).map(replica -> replica);
+    }
+
+    /// Returns the leader epoch of this node's latest shard of a `__transaction_state` partition.
+    int shardEpoch(TopicIdPartition partition) {
+        return shardEpochs.getOrDefault(partition, -1);
     }
 
     /// Passes a client's request to the transaction coordinator.

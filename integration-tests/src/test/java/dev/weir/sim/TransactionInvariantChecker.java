@@ -10,7 +10,6 @@ import dev.weir.broker.transaction.core.TransactionResult;
 import dev.weir.broker.transaction.core.TransactionState;
 import dev.weir.broker.transaction.wire.TransactionRecordCodec;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.metadata.record.PartitionState;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.core.ProducerIdentity;
@@ -89,7 +88,9 @@ final class TransactionInvariantChecker {
     private final Set<Long> fencedCalls = new HashSet<>();
 
     /// The ids of the calls that reached a node whose successor had already committed a record.
-    private final Set<Long> deposedCalls = new HashSet<>();
+
+    /// For each call, the latest leader epoch that had committed in its shard when it arrived.
+    private final Map<Long, Integer> requiredEpochs = new HashMap<>();
 
     private final Map<TopicIdPartition, Integer> committedLeaderEpochs = new HashMap<>();
     private int maxStateRecordBytes;
@@ -309,13 +310,9 @@ final class TransactionInvariantChecker {
     // ---- identities
 
     /// Called when a client's request reaches a node. Call ids increase in this order.
-    void onRequest(SimTransactionNode node, TransactionEvent.Request request) {
+    void onRequest(TransactionEvent.Request request) {
         var shard = simulation.shardOf(request.transactionalId());
-        int leaderEpoch =
-                node.image().topics().partition(shard).map(PartitionState::leaderEpoch).orElse(-1);
-        if (leaderEpoch < committedLeaderEpochs.getOrDefault(shard, -1)) {
-            deposedCalls.add(request.callId());
-        }
+        requiredEpochs.put(request.callId(), committedLeaderEpochs.getOrDefault(shard, -1));
         if (request instanceof TransactionEvent.Init init) {
             var history = history(init.transactionalId());
             var newest = history.newestInstance;
@@ -343,7 +340,9 @@ final class TransactionInvariantChecker {
         boolean isFinal =
                 !(result instanceof TransactionResult.Retry
                         || result instanceof TransactionResult.Overloaded);
-        if (isFinal && deposedCalls.contains(request.callId())) {
+        // A call may have waited for a newer shard than the node had when it arrived.
+        int shardEpoch = node.shardEpoch(simulation.shardOf(request.transactionalId()));
+        if (isFinal && shardEpoch < requiredEpochs.getOrDefault(request.callId(), -1)) {
             fail("X4", node + " is no longer the coordinator, but responds " + result);
         }
         if (!(request instanceof TransactionEvent.Init init
