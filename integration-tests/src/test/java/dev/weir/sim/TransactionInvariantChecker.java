@@ -87,8 +87,6 @@ final class TransactionInvariantChecker {
     /// The ids of the calls in which a fenced instance has tried to initialize again.
     private final Set<Long> fencedCalls = new HashSet<>();
 
-    /// The ids of the calls that reached a node whose successor had already committed a record.
-
     /// For each call, the latest leader epoch that had committed in its shard when it arrived.
     private final Map<Long, Integer> requiredEpochs = new HashMap<>();
 
