@@ -54,11 +54,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -104,12 +106,9 @@ class TransactionalOffsetsClusterTest {
     void memberSeesEachOutcomeAtOnceAndIsFencedAfterLeaving(String protocol) {
         try (var producer = producer(protocol, TIMEOUT_MS)) {
             ConsumerGroupMetadata member;
-            try (var consumer = consumer(protocol)) {
+            try (var consumer = consumer(protocol, Map.of("group.protocol", protocol))) {
                 consumer.subscribe(List.of(TOPIC));
-                while (consumer.assignment().isEmpty()) {
-                    consumer.poll(Duration.ofMillis(20));
-                }
-                member = consumer.groupMetadata();
+                member = awaitAssignmentAfter(consumer, 0);
                 for (long offset = 1; offset <= 6; offset++) {
                     send(producer, member, offset);
                     if (offset % 3 == 0) {
@@ -128,6 +127,31 @@ class TransactionalOffsetsClusterTest {
                     .isInstanceOf(CommitFailedException.class);
             producer.abortTransaction();
             assertThat(stableOffset(GATEWAY, protocol)).isEqualTo(7);
+        }
+    }
+
+    /// An eager consumer resumes at the committed offsets, and would repeat the records of the
+    /// transaction. A cooperative consumer keeps its position.
+    @ParameterizedTest
+    @CsvSource({"RangeAssignor, -1", "StickyAssignor, -1", "CooperativeStickyAssignor, 5"})
+    void onlyACooperativeConsumerCommitsWithItsPreviousGeneration(String assignor, long expected) {
+        var strategy = "org.apache.kafka.clients.consumer." + assignor;
+        try (var producer = producer(assignor, TIMEOUT_MS);
+                var consumer =
+                        consumer(assignor, Map.of("partition.assignment.strategy", strategy))) {
+            consumer.subscribe(List.of(TOPIC));
+            var previous = awaitAssignmentAfter(consumer, 0);
+            consumer.enforceRebalance();
+            awaitAssignmentAfter(consumer, previous.generationId());
+
+            try {
+                send(producer, previous, 5);
+                producer.commitTransaction();
+            } catch (CommitFailedException _) {
+                producer.abortTransaction();
+            }
+
+            assertThat(stableOffset(GATEWAY, assignor)).isEqualTo(expected);
         }
     }
 
@@ -418,19 +442,22 @@ class TransactionalOffsetsClusterTest {
         return producer;
     }
 
-    private static KafkaConsumer<String, String> consumer(String protocol) {
-        var config =
-                Map.<String, Object>of(
-                        "bootstrap.servers",
-                        bootstrap,
-                        "group.id",
-                        protocol,
-                        "group.protocol",
-                        protocol,
-                        "enable.auto.commit",
-                        false,
-                        "fetch.max.wait.ms",
-                        20);
+    private static ConsumerGroupMetadata awaitAssignmentAfter(
+            KafkaConsumer<String, String> consumer, int generation) {
+        while (consumer.assignment().isEmpty()
+                || consumer.groupMetadata().generationId() <= generation) {
+            consumer.poll(Duration.ofMillis(20));
+        }
+        return consumer.groupMetadata();
+    }
+
+    private static KafkaConsumer<String, String> consumer(
+            String group, Map<String, String> settings) {
+        var config = new HashMap<String, Object>(settings);
+        config.put("bootstrap.servers", bootstrap);
+        config.put("group.id", group);
+        config.put("enable.auto.commit", false);
+        config.put("fetch.max.wait.ms", 20);
         return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
     }
 }
