@@ -9,6 +9,9 @@ import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.FailStopDisk;
 import dev.weir.log.disk.PermissionDiagnostics;
 import dev.weir.log.disk.PooledDisk;
+import dev.weir.log.journal.Journal;
+import dev.weir.log.journal.JournalReplay;
+import dev.weir.log.journal.SegmentRestorer;
 import dev.weir.log.recovery.QuarantinedLogs;
 import dev.weir.log.salvage.LogRebuilder;
 import dev.weir.log.salvage.SalvagePlan;
@@ -40,9 +43,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
-/// Manages one data directory: its file lock, its identity, the recovery points of its partition
-/// logs, and the limits on open files, memory mappings and preallocated space that those logs
-/// share.
+/// Manages one data directory: its file lock, its identity, its journal, the recovery points of its
+/// partition logs, and the limits on open files, memory mappings and preallocated space that those
+/// logs share.
 ///
 /// After the first I/O error of any log, the directory acknowledges no more writes: all of its logs
 /// reject appends and no flush succeeds. Reads continue. A full disk is not an I/O error, and a
@@ -66,6 +69,7 @@ public final class LogDirectory implements AutoCloseable {
     private final Disk.Lock directoryLock;
     private final SegmentContext context;
     private final OffsetCheckpoint recoveryPointFile;
+    private final Journal journal;
     private volatile boolean unverified;
 
     /// The file system handle for [#groupFlush], opened once there are many logs.
@@ -76,7 +80,7 @@ public final class LogDirectory implements AutoCloseable {
             recoveryPoints; // Guarded by lock. An immutable copy of the checkpoint file.
     private final Map<TopicIdPartition, PartitionLog> openLogs =
             new TreeMap<>(); // Guarded by lock.
-    // The durable end offsets of the logs that were closed since the last checkpoint. Guarded by
+    // The recovery points of the logs that were closed since the last checkpoint. Guarded by
     // lock.
     private final Map<TopicIdPartition, Long> closedEndOffsets = new TreeMap<>();
 
@@ -94,7 +98,7 @@ public final class LogDirectory implements AutoCloseable {
         this.nonces = nonces;
         this.directoryLock = disk.lock(path);
         try {
-            this.directoryId = readIdentity(disk, path);
+            this.directoryId = LogDirectoryIdentity.require(disk, path).directoryId();
             checkNoFailureMarker(disk, path);
             this.unverified = DiskFailureMarker.isUnverified(disk, path);
             this.recoveryPointFile = OffsetCheckpoint.recoveryPoints(disk, path);
@@ -109,10 +113,26 @@ public final class LogDirectory implements AutoCloseable {
                         new MmapBudget(config.maxMappings(), config.maxMappedBytes(), background),
                         new PreallocationBudget(config.maxPreallocatedBytes()),
                         background,
-                        new ReadBufferPool());
+                        new ReadBufferPool(),
+                        config.journal().maxEntryBytes());
+        // A journaled segment keeps its descriptor, because the pool would flush it to close it.
+        this.journal =
+                new Journal(
+                        disk,
+                        path,
+                        config.journal(),
+                        Math.ceilDiv(config.maxOpenFiles(), 2),
+                        nonces);
+        try {
+            replayJournal();
+        } catch (RuntimeException e) {
+            directoryLock.close();
+            throw e;
+        }
     }
 
-    /// Locks and opens a directory that [LogDirectoryIdentity#writeTo] has formatted.
+    /// Locks and opens a directory that [LogDirectoryIdentity#writeTo] has formatted, and replays
+    /// its journal. If that is incomplete, the directory [is unverified][#isUnverified].
     ///
     /// @param background runs asynchronous disk work: preallocation, unmapping and deletion. Its
     ///   threads must never be interrupted. A direct executor is allowed and makes all operations
@@ -190,19 +210,39 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    private static UUID readIdentity(Disk disk, Path path) {
-        var file = path.resolve(LogDirectoryIdentity.FILE);
-        return switch (LogDirectoryIdentity.read(disk, path)) {
-            case LogDirectoryIdentity.ReadOutcome.Present(var identity) -> identity.directoryId();
-            case LogDirectoryIdentity.ReadOutcome.Missing _ ->
-                    throw new LogException.MissingFileException(file);
-            case LogDirectoryIdentity.ReadOutcome.Corrupt(var reason) ->
-                    throw new LogException.CorruptLogException(
-                            file, 0, "a valid directory identity", reason);
-            case LogDirectoryIdentity.ReadOutcome.Foreign(_, var reason) ->
-                    throw new LogException.CorruptLogException(
-                            file, 0, "a valid directory identity", reason);
-        };
+    private void replayJournal() {
+        var logs =
+                new SegmentRestorer.Logs() {
+                    @Override
+                    public PartitionFiles files(TopicIdPartition partition) {
+                        return LogDirectory.this.files(partition);
+                    }
+
+                    @Override
+                    public long recoveryPoint(TopicIdPartition partition) {
+                        return LogDirectory.this.recoveryPoint(partition);
+                    }
+                };
+        var isReported = new AtomicBoolean();
+        JournalReplay.run(
+                disk,
+                path,
+                logs,
+                reason -> {
+                    if (!isReported.getAndSet(true)) {
+                        onJournalLoss(reason);
+                    }
+                });
+    }
+
+    private void onJournalLoss(String reason) {
+        LOG.error(
+                "Data directory {} may have lost acknowledged records: {}. Its replicas leave the"
+                    + " ISR and copy their latest records from the other replicas; check the disk",
+                path,
+                reason);
+        DiskFailureMarker.markUnverified(disk, path, reason);
+        unverified = true;
     }
 
     /// Returns the ID that identifies this directory in the cluster metadata (KIP-858).
@@ -412,7 +452,8 @@ public final class LogDirectory implements AutoCloseable {
 
     /// Returns whether the directory failed in an earlier run and its logs have not been recovered
     /// since an operator removed the failure marker. Data above their recovery points may then
-    /// exist only in the page cache.
+    /// exist only in the page cache. The same holds after the loss of the journal, when such data
+    /// may be missing.
     public boolean isUnverified() {
         // A failure of the current process does not change this; it affects the next start.
         return unverified;
@@ -447,7 +488,7 @@ public final class LogDirectory implements AutoCloseable {
         flushEpochs(unflushed);
         lock.lock();
         try {
-            var offsets = durableEndOffsets();
+            var offsets = currentRecoveryPoints();
             openLogs.values().forEach(PartitionLog::settle);
             offsets.entrySet()
                     .removeIf(
@@ -465,7 +506,7 @@ public final class LogDirectory implements AutoCloseable {
     private Set<TopicIdPartition> firstRecoveryPoints() {
         lock.lock();
         try {
-            return durableEndOffsets().entrySet().stream()
+            return currentRecoveryPoints().entrySet().stream()
                     .filter(this::isFirstRecoveryPoint)
                     .map(Map.Entry::getKey)
                     .collect(Collectors.toCollection(TreeSet::new));
@@ -478,9 +519,9 @@ public final class LogDirectory implements AutoCloseable {
         return point.getValue() > 0 && !recoveryPoints.containsKey(point.getKey());
     }
 
-    private Map<TopicIdPartition, Long> durableEndOffsets() {
+    private Map<TopicIdPartition, Long> currentRecoveryPoints() {
         var offsets = new TreeMap<>(closedEndOffsets);
-        openLogs.forEach((partition, log) -> offsets.put(partition, log.durableEndOffset()));
+        openLogs.forEach((partition, log) -> offsets.put(partition, log.recoveryPoint()));
         return offsets;
     }
 
@@ -556,7 +597,7 @@ public final class LogDirectory implements AutoCloseable {
         lock.lock();
         try {
             if (openLogs.remove(log.partition(), log)) {
-                closedEndOffsets.put(log.partition(), log.durableEndOffset());
+                closedEndOffsets.put(log.partition(), log.recoveryPoint());
             }
         } finally {
             lock.unlock();
@@ -577,6 +618,21 @@ public final class LogDirectory implements AutoCloseable {
     public void groupFlush(List<FlushTicket> tickets) {
         LogFlush.runAsGroup(
                 tickets.stream().map(LogFlush.class::cast).toList(), volume.orElseThrow());
+    }
+
+    /// Makes flushes of several logs durable with one write to the journal, instead of calling
+    /// [FlushTicket#run] on each ticket. [PartitionLog#complete] reports their results. Blocks on
+    /// disk I/O.
+    ///
+    /// @return the tickets that the caller must still run, because the journal is full or
+    ///   [PartitionLog#canJournalFlush] was false
+    public List<FlushTicket> journalFlush(List<FlushTicket> tickets) {
+        return LogFlush.runInJournal(tickets.stream().map(LogFlush.class::cast).toList(), journal);
+    }
+
+    /// Returns the journal. The owner of the directory must call [Journal#checkpoint] regularly.
+    public Journal journal() {
+        return journal;
     }
 
     PartitionFiles files(TopicIdPartition partition) {
@@ -608,15 +664,17 @@ public final class LogDirectory implements AutoCloseable {
         return failStop.failure();
     }
 
-    /// Writes the recovery points, unless the directory has failed, and releases its lock. The logs
-    /// must have been closed first.
+    /// Removes the journal and writes the recovery points, unless the directory has failed, and
+    /// releases its lock. The logs must have been closed first.
     @Override
     public void close() {
         try {
             if (failStop.failure().isEmpty()) {
+                journal.remove();
                 checkpoint();
             }
         } finally {
+            journal.close();
             volume.ifPresent(Disk.Volume::close);
             directoryLock.close();
         }

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
-/// The resource limits of one data directory: preallocated space, memory mappings and open files.
+import dev.weir.log.journal.JournalConfig;
+
+/// The resource limits of one data directory: preallocated space, memory mappings, open files and
+/// the journal.
 ///
 /// @param maxPreallocatedBytes the maximum space preallocated for the active segments of all logs
 /// @param maxMappings the maximum number of memory mappings, which count towards `vm.max_map_count`
@@ -11,18 +14,39 @@ package dev.weir.log;
 /// @param initialStepBytes the size of the first preallocation step of a segment file; the step
 ///   doubles up to [#maxStepBytes]
 /// @param maxStepBytes the size of the largest preallocation step
+/// @param journal the sizes of the write-ahead journal
 public record LogDirectoryConfig(
         long maxPreallocatedBytes,
         int maxMappings,
         long maxMappedBytes,
         int maxOpenFiles,
         int initialStepBytes,
-        int maxStepBytes) {
+        int maxStepBytes,
+        JournalConfig journal) {
 
     /// 1 GiB of preallocated space, 8,192 mappings, 4 GiB of mapped sealed segments, 1,024 open
     /// files, and steps from 64 KiB to 2 MiB. Larger steps cost more than they save (ADR 0012).
     public static final LogDirectoryConfig DEFAULT =
-            new LogDirectoryConfig(1L << 30, 8_192, 4L << 30, 1_024, 64 << 10, 2 << 20);
+            new LogDirectoryConfig(
+                    1L << 30, 8_192, 4L << 30, 1_024, 64 << 10, 2 << 20, JournalConfig.DEFAULT);
+
+    /// Creates the limits of a directory without a journal.
+    public LogDirectoryConfig(
+            long maxPreallocatedBytes,
+            int maxMappings,
+            long maxMappedBytes,
+            int maxOpenFiles,
+            int initialStepBytes,
+            int maxStepBytes) {
+        this(
+                maxPreallocatedBytes,
+                maxMappings,
+                maxMappedBytes,
+                maxOpenFiles,
+                initialStepBytes,
+                maxStepBytes,
+                JournalConfig.DISABLED);
+    }
 
     /// Rejects invalid limits with an [IllegalArgumentException].
     public LogDirectoryConfig {
@@ -52,7 +76,20 @@ public record LogDirectoryConfig(
                 maxMappedBytes / directories,
                 Math.max(1, maxOpenFiles / directories),
                 initialStepBytes,
-                maxStepBytes);
+                maxStepBytes,
+                journal);
+    }
+
+    /// Returns a copy with a different [#journal].
+    public LogDirectoryConfig withJournal(JournalConfig newJournal) {
+        return new LogDirectoryConfig(
+                maxPreallocatedBytes,
+                maxMappings,
+                maxMappedBytes,
+                maxOpenFiles,
+                initialStepBytes,
+                maxStepBytes,
+                newJournal);
     }
 
     /// Returns a copy with a different [#maxOpenFiles].
@@ -63,6 +100,7 @@ public record LogDirectoryConfig(
                 maxMappedBytes,
                 files,
                 initialStepBytes,
-                maxStepBytes);
+                maxStepBytes,
+                journal);
     }
 }

@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import dev.weir.log.disk.Disk;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.journal.Journal;
 import dev.weir.log.recovery.LogMetadataFileWriter;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFlush;
@@ -25,8 +26,9 @@ final class LogFlush implements FlushTicket {
     private @Nullable LogException error;
     // A missing error does not mean success: an unexpected exception can leave none.
     private boolean isFlushed;
+    private boolean isJournaled;
 
-    // Written last, to publish `error` and `isFlushed`.
+    // Written last, to publish the fields above.
     private volatile boolean hasRun;
 
     /// @param isCoveredByVolume whether the directory's [Disk.Volume] reports the errors of all
@@ -50,13 +52,15 @@ final class LogFlush implements FlushTicket {
     /// @param directoryNew whether the partition directory itself may not be durable yet
     /// @param epochs the leader epoch history at the log end
     /// @param snapshots the producer snapshots to write
+    /// @param canJournal whether there is one part, and only its few new batches are not durable
     record Scope(
             long generation,
             long endOffset,
             List<SegmentFlush> parts,
             boolean directoryNew,
             LeaderEpochHistory epochs,
-            List<LogMetadataFileWriter.ProducerSnapshot> snapshots) {}
+            List<LogMetadataFileWriter.ProducerSnapshot> snapshots,
+            boolean canJournal) {}
 
     @Override
     public long endOffset() {
@@ -71,6 +75,29 @@ final class LogFlush implements FlushTicket {
 
     Scope scope() {
         return scope;
+    }
+
+    /// Runs the flushes that the journal accepts, and returns the others, which have not run.
+    static List<FlushTicket> runInJournal(List<LogFlush> flushes, Journal journal) {
+        var eligible = flushes.stream().filter(flush -> flush.scope.canJournal()).toList();
+        journal.write(
+                eligible.stream().map(flush -> flush.scope.parts().getFirst()).toList(),
+                index -> eligible.get(index).onJournaled());
+        return flushes.stream()
+                .filter(flush -> !flush.hasRun)
+                .map(FlushTicket.class::cast)
+                .toList();
+    }
+
+    private void onJournaled() {
+        isJournaled = true;
+        isFlushed = true;
+        hasRun = true;
+    }
+
+    /// Returns whether the batches are durable only in the journal. The flush must have run.
+    boolean isJournaled() {
+        return isJournaled;
     }
 
     /// Runs the given first flushes with a single flush of the file system.

@@ -291,6 +291,16 @@ public final class PartitionLog implements AutoCloseable {
         return startState.producerSnapshot().clone();
     }
 
+    /// Returns whether a flush that begins now can go to [LogDirectory#journalFlush].
+    public boolean canJournalFlush() {
+        return log.canJournalFlush();
+    }
+
+    /// Returns the offset below which the segments are durable without the journal. Thread-safe.
+    long recoveryPoint() {
+        return log.recoveryPoint();
+    }
+
     /// Begins a flush of everything that has been appended so far. Performs no I/O.
     ///
     /// @return empty if everything is durable, a flush that no truncation or reset has superseded

@@ -87,6 +87,13 @@ final class SegmentedLog {
 
     private @Nullable LogFlush flushInFlight;
 
+    /// The epoch history that the last flush of the log's own files has written.
+    private LeaderEpochHistory flushedEpochs;
+
+    /// The segment of the last flush if that went to the journal. It is set before the durable end
+    /// offset rises.
+    private volatile @Nullable LogSegment journaledSegment;
+
     /// The producer snapshots that no completed flush has written yet. The list is immutable.
     private List<LogMetadataFileWriter.ProducerSnapshot> pendingSnapshots = List.of();
 
@@ -109,6 +116,7 @@ final class SegmentedLog {
         this.endOffset = outcome.logEndOffset();
         this.durableEndOffset = outcome.logEndOffset();
         this.epochs = outcome.epochs();
+        this.flushedEpochs = epochs;
         this.producers = opening.producers();
         this.aborted = producers.aborted();
         this.lastAppendMs = opening.nowMs();
@@ -130,6 +138,13 @@ final class SegmentedLog {
     /// Returns the exclusive end of the records that are known to be durable. Thread-safe.
     long durableEndOffset() {
         return durableEndOffset;
+    }
+
+    /// Returns the exclusive end of the records that are durable without the journal. Thread-safe.
+    long recoveryPoint() {
+        long durableEnd = durableEndOffset;
+        var journaled = journaledSegment;
+        return journaled == null ? durableEnd : Math.min(durableEnd, journaled.flushedEndOffset());
     }
 
     /// Returns the immutable leader epoch history. Thread-safe.
@@ -306,6 +321,15 @@ final class SegmentedLog {
 
     // Flushing
 
+    /// Returns whether a flush would have nothing to write but a few batches of the active segment.
+    /// An earlier segment is dirty only as long as the active one has never been flushed.
+    boolean canJournalFlush() {
+        return segments.last().filter(LogSegment::canJournalFlush).isPresent()
+                && pendingSnapshots.isEmpty()
+                && epochs.equals(flushedEpochs)
+                && !stateFiles.hasUnstoredAbortedChunks();
+    }
+
     /// Captures what a flush has to write. Performs no I/O.
     ///
     /// @return empty if everything is durable, a flush is in flight, or the log is not writable
@@ -325,7 +349,8 @@ final class SegmentedLog {
                         parts,
                         segmentFactory.isDirectoryNew(),
                         epochs,
-                        pendingSnapshots);
+                        pendingSnapshots,
+                        canJournalFlush());
         var flush = new LogFlush(scope, files, stateFiles, isCoveredByVolume);
         flushInFlight = flush;
         return Optional.of(flush);
@@ -357,13 +382,26 @@ final class SegmentedLog {
                     ? new FlushResult.Rejected(error)
                     : new FlushResult.Failed(lifecycle.fail(error));
         }
-        flush.scope().parts().forEach(part -> part.segment().onFlushed(part));
-        segmentFactory.onFlushed(flush.scope().directoryNew());
-        var written = flush.scope().snapshots();
-        pendingSnapshots =
-                pendingSnapshots.stream().filter(snapshot -> !written.contains(snapshot)).toList();
+        if (flush.isJournaled()) {
+            var part = flush.scope().parts().getFirst();
+            part.segment().onJournaled(part);
+            journaledSegment = part.segment();
+        } else {
+            onFilesFlushed(flush.scope());
+        }
         durableEndOffset = Math.max(durableEndOffset, flush.endOffset());
         return new FlushResult.Durable(durableEndOffset);
+    }
+
+    private void onFilesFlushed(LogFlush.Scope scope) {
+        scope.parts().forEach(part -> part.segment().onFlushed(part));
+        segmentFactory.onFlushed(scope.directoryNew());
+        pendingSnapshots =
+                pendingSnapshots.stream()
+                        .filter(snapshot -> !scope.snapshots().contains(snapshot))
+                        .toList();
+        flushedEpochs = scope.epochs();
+        journaledSegment = null;
     }
 
     /// Begins a checkpoint of the start offset that a later truncation or reset supersedes.
@@ -647,9 +685,16 @@ final class SegmentedLog {
                         .isPresent();
     }
 
-    /// Marks the log as closed and releases its files without flushing them.
+    /// Marks the log as closed and releases its files. Flushes only the batches that are in the
+    /// journal, which cannot flush a released segment.
     void closeWithoutFlush() {
         lifecycle.markClosed();
+        try {
+            segments.all().forEach(LogSegment::flushJournaled);
+        } catch (LogException _) {
+            // Either the directory has failed and keeps its journal, or the file was not open, and
+            // so was flushed already.
+        }
         segmentFactory.close();
         segments.all().forEach(segment -> segment.retire(Optional.empty()));
     }

@@ -37,6 +37,7 @@ class CrashPointTest {
     private long operations;
     private long cases;
     private long secondCrashes;
+    private boolean hasJournal;
 
     private LogConfig config = LogCrashWorkload.SMALL_SEGMENTS;
 
@@ -64,12 +65,23 @@ class CrashPointTest {
                 operations, cases, secondCrashes);
     }
 
+    @Test
+    @Tag("long")
+    void recoversJournaledRecordsAfterPowerLossAtEveryOperation() {
+        hasJournal = true;
+
+        var large = crashAtEveryOperation(LogCrashWorkload.MANY_ENTRIES, 3);
+        var small = crashAtEveryOperation(LogCrashWorkload.SMALL_SEGMENTS, 1);
+
+        assertThat(large.journaledFlushes + small.journaledFlushes).isGreaterThan(15);
+    }
+
     private LogCrashWorkload crashAtEveryOperation(LogConfig logConfig, long seed) {
         config = logConfig;
         var disk = new SimulatedDisk();
         LogCrashWorkload.format(disk);
         var formatted = disk.operations();
-        var script = new LogCrashWorkload(disk, config, seed);
+        var script = new LogCrashWorkload(disk, config, seed, hasJournal);
         var ends = new HashMap<Path, Long>();
         disk.observe(
                 operation -> {

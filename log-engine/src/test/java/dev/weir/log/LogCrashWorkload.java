@@ -8,6 +8,7 @@ import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.journal.JournalConfig;
 import dev.weir.log.producer.ProducerBatchMetadata;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.segment.SegmentInfo;
@@ -43,6 +44,10 @@ final class LogCrashWorkload {
     private static final LogDirectoryConfig DIRECTORY_CONFIG =
             new LogDirectoryConfig(1 << 20, 100, 1 << 20, 4, 512, 1024);
 
+    /// Three chunks, so that the journal fills up and its space is reused.
+    private static final LogDirectoryConfig WITH_JOURNAL =
+            DIRECTORY_CONFIG.withJournal(new JournalConfig(512, 2_048, 3));
+
     private static long openCount;
 
     final LogModel model = new LogModel();
@@ -54,18 +59,25 @@ final class LogCrashWorkload {
     int resets;
     int removals;
     int rolls;
+    int journaledFlushes;
 
     private final Disk disk;
     private final LogConfig config;
+    private final boolean hasJournal;
     private final SplittableRandom random;
     private LogDirectory directory;
     private PartitionLog log;
 
     LogCrashWorkload(Disk disk, LogConfig config, long seed) {
+        this(disk, config, seed, false);
+    }
+
+    LogCrashWorkload(Disk disk, LogConfig config, long seed, boolean hasJournal) {
+        this.hasJournal = hasJournal;
         this.disk = disk;
         this.config = config;
         this.random = new SplittableRandom(seed);
-        this.directory = openDirectory(disk);
+        this.directory = openDirectory(disk, hasJournal ? WITH_JOURNAL : DIRECTORY_CONFIG);
         this.log = openLog(directory, config);
     }
 
@@ -77,9 +89,12 @@ final class LogCrashWorkload {
 
     /// Opens the data directory. Background tasks run inline, and each call uses different nonces.
     static LogDirectory openDirectory(Disk disk) {
+        return openDirectory(disk, DIRECTORY_CONFIG);
+    }
+
+    private static LogDirectory openDirectory(Disk disk, LogDirectoryConfig limits) {
         var nonces = new SplittableRandom(openCount++);
-        return LogDirectory.open(
-                disk, DIRECTORY, DIRECTORY_CONFIG, Runnable::run, nonces::nextLong);
+        return LogDirectory.open(disk, DIRECTORY, limits, Runnable::run, nonces::nextLong);
     }
 
     static PartitionLog openLog(LogDirectory directory, LogConfig config) {
@@ -92,6 +107,7 @@ final class LogCrashWorkload {
     }
 
     void step() {
+        directory.journal().checkpoint();
         var draw = random.nextInt(100);
         if (draw < 38) {
             append(1);
@@ -156,7 +172,7 @@ final class LogCrashWorkload {
         var ticket = log.beginFlush();
         ticket.ifPresent(
                 flush -> {
-                    flush.run();
+                    run(flush);
                     complete(flush);
                 });
     }
@@ -166,10 +182,16 @@ final class LogCrashWorkload {
         append(1);
         ticket.ifPresent(
                 flush -> {
-                    flush.run();
+                    run(flush);
                     append(1);
                     complete(flush);
                 });
+    }
+
+    private void run(FlushTicket ticket) {
+        var refused = directory.journalFlush(List.of(ticket));
+        journaledFlushes += refused.isEmpty() ? 1 : 0;
+        refused.forEach(Runnable::run);
     }
 
     private void complete(FlushTicket ticket) {
@@ -189,14 +211,14 @@ final class LogCrashWorkload {
         var ticket = log.beginFlush();
         var beforeRun = random.nextBoolean();
         if (!beforeRun) {
-            ticket.ifPresent(Runnable::run);
+            ticket.ifPresent(this::run);
         }
         truncate(
                 model.end() > model.start()
                         ? random.nextLong(model.start(), model.end())
                         : model.end());
         if (beforeRun) {
-            ticket.ifPresent(Runnable::run);
+            ticket.ifPresent(this::run);
         }
         ticket.ifPresent(
                 flush -> {
@@ -297,7 +319,7 @@ final class LogCrashWorkload {
                         });
         model.durable(model.end());
         restarts++;
-        directory = openDirectory(disk);
+        directory = openDirectory(disk, hasJournal ? WITH_JOURNAL : DIRECTORY_CONFIG);
         log = openLog(directory, config);
     }
 

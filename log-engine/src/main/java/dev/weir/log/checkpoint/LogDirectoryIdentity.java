@@ -1,20 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.checkpoint;
 
+import dev.weir.log.LogException;
 import dev.weir.log.disk.Disk;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /// The content of a data directory's `meta.properties` file, which binds the directory to a cluster
-/// and a node. It is written once, when the directory is formatted.
+/// and a node. It is written when the directory is formatted.
 ///
 /// The file is text with one `key=value` per line, in this order: `version`, `cluster.id`,
 /// `node.id`, `directory.id` and `crc32c` (the hexadecimal checksum of the preceding lines).
+///
+/// While the directory has a journal, the version is 2 and `journal.id` follows `directory.id`. An
+/// earlier version of Weir then refuses the directory instead of ignoring the journal's records.
 ///
 /// @param clusterId the cluster to which the directory belongs
 /// @param nodeId the node that may use the directory, not negative
@@ -25,6 +33,8 @@ public record LogDirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId)
     public static final String FILE = "meta.properties";
 
     private static final String VERSION = "1";
+    private static final String VERSION_WITH_JOURNAL = "2";
+    private static final String JOURNAL_KEY = "journal.id";
     private static final String CRC_KEY = "crc32c";
     private static final int MAX_FILE_BYTES = 4096;
 
@@ -64,17 +74,73 @@ public record LogDirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId)
         if (disk.exists(directory.resolve(FILE))) {
             throw new IllegalStateException("the directory is already formatted: " + directory);
         }
+        write(disk, directory, OptionalLong.empty());
+    }
+
+    private void write(Disk disk, Path directory, OptionalLong journalId) {
         var lines =
                 "version=%s\ncluster.id=%s\nnode.id=%s\ndirectory.id=%s\n"
-                        .formatted(VERSION, clusterId, nodeId, directoryId);
+                        .formatted(
+                                journalId.isPresent() ? VERSION_WITH_JOURNAL : VERSION,
+                                clusterId,
+                                nodeId,
+                                directoryId);
+        if (journalId.isPresent()) {
+            lines += JOURNAL_KEY + "=" + HexFormat.of().toHexDigits(journalId.getAsLong()) + "\n";
+        }
         var text = lines + CRC_KEY + "=" + crc(lines) + "\n";
         CheckpointFile.replace(disk, directory, FILE, text.getBytes(StandardCharsets.UTF_8));
     }
 
+    /// Records that a formatted directory has a journal. Durable on return.
+    public static void recordJournal(Disk disk, Path directory, long journalId) {
+        require(disk, directory).write(disk, directory, OptionalLong.of(journalId));
+    }
+
+    /// Records that a directory has no journal. Durable on return; writes only if it had one.
+    public static void clearJournal(Disk disk, Path directory) {
+        if (journalId(disk, directory).isPresent()) {
+            require(disk, directory).write(disk, directory, OptionalLong.empty());
+        }
+    }
+
+    /// Returns the ID of the directory's journal. There is one while a node is writing to the
+    /// directory, and after a crash. The segments may then lack acknowledged records.
+    public static OptionalLong journalId(Disk disk, Path directory) {
+        return readText(disk, directory)
+                .filter(text -> parse(text) instanceof ReadOutcome.Present)
+                .stream()
+                .map(text -> values(text).get(JOURNAL_KEY))
+                .filter(Objects::nonNull)
+                .mapToLong(HexFormat::fromHexDigitsToLong)
+                .findFirst();
+    }
+
+    /// Reads the identity of a directory that must be formatted.
+    ///
+    /// @throws LogException.MissingFileException if it was never formatted, or was wiped
+    /// @throws LogException.CorruptLogException if the file is corrupt
+    public static LogDirectoryIdentity require(Disk disk, Path directory) {
+        var file = directory.resolve(FILE);
+        return switch (read(disk, directory)) {
+            case ReadOutcome.Present(var identity) -> identity;
+            case ReadOutcome.Foreign(var identity, _) -> identity;
+            case ReadOutcome.Missing _ -> throw new LogException.MissingFileException(file);
+            case ReadOutcome.Corrupt(var reason) ->
+                    throw new LogException.CorruptLogException(
+                            file, 0, "a valid directory identity", reason);
+        };
+    }
+
+    private static Optional<String> readText(Disk disk, Path directory) {
+        return CheckpointFile.readBytes(disk, directory.resolve(FILE), MAX_FILE_BYTES)
+                .map(bytes -> new String(bytes, StandardCharsets.UTF_8));
+    }
+
     /// Reads a directory's identity without checking to which cluster and node it belongs.
     public static ReadOutcome read(Disk disk, Path directory) {
-        return CheckpointFile.readBytes(disk, directory.resolve(FILE), MAX_FILE_BYTES)
-                .map(bytes -> parse(new String(bytes, StandardCharsets.UTF_8)))
+        return readText(disk, directory)
+                .map(LogDirectoryIdentity::parse)
                 .orElseGet(ReadOutcome.Missing::new);
     }
 
@@ -121,13 +187,12 @@ public record LogDirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId)
 
     private static ReadOutcome parse(Map<String, String> values) {
         var version = values.getOrDefault("version", "");
-        if (!version.equals(VERSION)) {
+        if (!version.equals(VERSION) && !version.equals(VERSION_WITH_JOURNAL)) {
             return new ReadOutcome.Corrupt(
                     "unsupported format version "
                             + version
-                            + "; only version "
-                            + VERSION
-                            + " is supported");
+                            + "; the highest supported is "
+                            + VERSION_WITH_JOURNAL);
         }
         try {
             return new ReadOutcome.Present(

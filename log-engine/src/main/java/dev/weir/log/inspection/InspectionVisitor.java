@@ -25,6 +25,10 @@ public interface InspectionVisitor {
     /// Called for a harmless observation, such as preallocated space or bytes left by a truncation.
     default void note(Path file, long position, String text) {}
 
+    /// Called once for each data directory that has a journal, because its node is running or has
+    /// crashed. After a power loss, its segments may lack records that only the journal has.
+    default void journal(Path dataDirectory) {}
+
     /// Called for corruption or another inconsistency.
     ///
     /// @param position the byte position in the file

@@ -4,12 +4,15 @@ package dev.weir.log.inspection;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
 import dev.weir.log.disk.Disk;
+import dev.weir.log.journal.JournalFile;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.record.RecordBatch;
 
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /// Reads segment files offline and verifies them: batch CRCs, the order of offsets and leader
 /// epochs, agreement with each segment's sidecar (its index file), and continuity between segments.
@@ -23,6 +26,7 @@ public final class LogInspector {
 
     private final Disk disk;
     private final InspectionVisitor visitor;
+    private final Set<Path> dataDirectories = new HashSet<>();
     private long segments;
     private long batches;
     private long records;
@@ -107,6 +111,12 @@ public final class LogInspector {
     }
 
     private void inspectPartition(Path directory, List<Long> bases) {
+        var dataDirectory = directory.toAbsolutePath().normalize().getParent();
+        if (dataDirectory != null
+                && dataDirectories.add(dataDirectory)
+                && disk.exists(dataDirectory.resolve(JournalFile.NAME))) {
+            visitor.journal(dataDirectory);
+        }
         var previousEnd = SegmentInspector.End.none();
         for (var i = 0; i < bases.size(); i++) {
             var next = i + 1 < bases.size() ? bases.get(i + 1) : Long.MAX_VALUE;

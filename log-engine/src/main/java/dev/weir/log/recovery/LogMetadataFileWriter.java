@@ -135,10 +135,15 @@ public final class LogMetadataFileWriter {
         }
     }
 
+    /// Returns whether [#storeAbortedChunks] has anything to do. Does not block.
+    public boolean hasUnstoredAbortedChunks() {
+        var chunks = aborted.get().chunks();
+        return !chunks.isEmpty() && !chunks.getLast().isStored();
+    }
+
     /// Moves the full chunks of the aborted index from the heap to files, if there are any.
     public void storeAbortedChunks(long expectedGeneration) {
-        var chunks = aborted.get().chunks();
-        if (chunks.isEmpty() || chunks.getLast().isStored()) {
+        if (!hasUnstoredAbortedChunks()) {
             return;
         }
         lock.lock();

@@ -70,13 +70,17 @@ abstract class BatchHeaderReader implements AutoCloseable {
 
     /// Returns a reader over a mapping. The caller must hold a reference to the region.
     static BatchHeaderReader mapped(Path path, MappedRegion region) {
-        var view = region.view();
+        return inBuffer(path, region.view(), 0);
+    }
+
+    /// Returns a reader over a buffer with the segment's bytes from `startPosition` on.
+    static BatchHeaderReader inBuffer(Path path, ByteBuffer bytes, int startPosition) {
         return new BatchHeaderReader(path) {
             @Override
             @Nullable RecordBatch header(int position, int end) {
                 return position > end - RecordBatchFormat.HEADER_BYTES
                         ? null
-                        : RecordBatch.peek(view, position);
+                        : RecordBatch.peek(bytes, position - startPosition);
             }
 
             @Override

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 
 /// One segment of a partition's log: a file of record batches in offset order, with its index. A
@@ -55,8 +56,8 @@ public final class LogSegment {
     // The final index; never null once the segment is sealed.
     private volatile @Nullable IndexSnapshot sealedIndex;
 
-    // For an active segment: the index at the last flush, and at the last call of settle().
-    private volatile @Nullable IndexSnapshot durableIndex;
+    // The index at the last flush of the file, and its value at the last call of settle().
+    private final AtomicReference<@Nullable IndexSnapshot> flushedIndex = new AtomicReference<>();
     private volatile @Nullable IndexSnapshot settledIndex;
 
     /// An immutable index of the batches up to some position.
@@ -65,10 +66,16 @@ public final class LogSegment {
     /// @param end the end of the batches
     record IndexSnapshot(SegmentIndex.View entries, SegmentIndex.Entry end) {}
 
-    // Used only by the log's writer.
+    // Set before the segment is published; null unless it was created as an active segment.
     private @Nullable SegmentPreallocator preallocator;
+
+    // Used only by the log's writer.
     private long writtenBytes;
-    private int flushedBytes;
+    private int durableBytes;
+
+    /// The last flush if it went to the journal.
+    private @Nullable SegmentFlush journaled;
+
     private boolean sidecarDirty = true;
     private boolean entryDirty = true;
 
@@ -155,10 +162,11 @@ public final class LogSegment {
         var segment = new LogSegment(context, files, index, 0, true);
         segment.sizeBytes = end.position();
         segment.writtenBytes = files.file().sizeBytes();
-        segment.flushedBytes = end.position();
+        segment.durableBytes = end.position();
         segment.endOffset = end.offset();
         segment.maxTimestampMs = end.maxTimestampMs();
         segment.sealedIndex = new IndexSnapshot(index.view(), end);
+        segment.flushedIndex.set(segment.sealedIndex);
         segment.sidecarDirty = false;
         segment.entryDirty = false;
         return segment;
@@ -215,10 +223,10 @@ public final class LogSegment {
         return settledIndex() != null;
     }
 
-    /// Marks the data that is currently durable as settled. Settled data may have been evicted from
+    /// Marks the data that is currently flushed as settled. Settled data may have been evicted from
     /// the page cache and read back from disk, so reads and the scrubber verify it. Thread-safe.
     public void settle() {
-        settledIndex = durableIndex;
+        settledIndex = flushedIndex.get();
     }
 
     /// Returns the total size of the batches in bytes, excluding preallocated space.
@@ -302,7 +310,8 @@ public final class LogSegment {
         maxTimestampMs = index.maxTimestampMs();
         sizeBytes = newSize;
         endOffset = newEndOffset;
-        current.afterWrite(bytes, newSize);
+        // Zeros make only a flush of this file cheaper. A small flush goes to the journal.
+        current.afterWrite(bytes, newSize, unflushedBytes() > context.maxJournalEntryBytes());
     }
 
     /// Seals the segment, so that it accepts no more appends. Unused preallocated space is trimmed
@@ -322,10 +331,12 @@ public final class LogSegment {
     }
 
     /// Truncates and seals the segment by recording a new end in its sidecar. The new end is
-    /// durable on return, but the remaining batches are not flushed.
+    /// durable on return. Of the remaining batches, only those in the journal are flushed.
     ///
     /// @param end the start of the first batch to remove, from [SegmentReader#findTruncationPoint]
     public void truncateTo(SegmentIndex.Entry end) {
+        // A replay of the journal skips a segment that has an end.
+        flushJournaled();
         if (!sealed) {
             sealedIndex = new IndexSnapshot(index.view(), index.end(endOffset, sizeBytes));
             sealed = true;
@@ -343,7 +354,7 @@ public final class LogSegment {
         }
         sidecarDirty = false;
         sizeBytes = end.position();
-        flushedBytes = Math.min(flushedBytes, sizeBytes);
+        durableBytes = Math.min(durableBytes, sizeBytes);
         endOffset = end.offset();
         maxTimestampMs = end.maxTimestampMs();
         runInBackground(mapping::refreshAndTrim);
@@ -427,18 +438,18 @@ public final class LogSegment {
 
     /// Returns whether the batches, the sidecar or the directory entries need a flush.
     public boolean isDirty() {
-        return flushedBytes < sizeBytes || sidecarDirty || entryDirty;
+        return durableBytes < sizeBytes || sidecarDirty || entryDirty;
     }
 
     /// Returns whether all batches and the directory entries are durable. The sidecar may still
     /// need a flush.
     public boolean isDurable() {
-        return flushedBytes == sizeBytes && !entryDirty;
+        return durableBytes == sizeBytes && !entryDirty;
     }
 
     /// Returns the size in bytes of the batches that are not known to be durable.
     public int unflushedBytes() {
-        return sizeBytes - flushedBytes;
+        return sizeBytes - durableBytes;
     }
 
     /// Captures the state for a flush. The result holds a reference, which keeps the files open
@@ -458,11 +469,57 @@ public final class LogSegment {
                 entryDirty);
     }
 
-    /// Applies a successful flush. Must not be called if the log was truncated after the flush
-    /// began.
+    /// Returns whether a flush would consist only of a few batches, which the journal can take.
+    public boolean canJournalFlush() {
+        return !sealed
+                && !entryDirty
+                && !sidecarDirty
+                && unflushedBytes() > 0
+                && unflushedBytes() <= context.maxJournalEntryBytes();
+    }
+
+    /// Applies a flush that the journal has made durable. Must not be called if the log was
+    /// truncated after the flush began.
+    public void onJournaled(SegmentFlush part) {
+        durableBytes = part.end().position();
+        journaled = part;
+    }
+
+    /// Flushes the batches that are durable only in the journal. Blocks on disk I/O.
+    public void flushJournaled() {
+        if (journaled != null) {
+            journaled.flushJournaled();
+        }
+    }
+
+    /// Returns the offset below which the file itself has been flushed. Thread-safe.
+    public long flushedEndOffset() {
+        var flushed = flushedIndex.get();
+        return flushed == null ? baseOffset() : flushed.end().offset();
+    }
+
+    /// Returns whether the file itself has been flushed up to `end`. Thread-safe.
+    boolean isFlushedTo(SegmentIndex.Entry end) {
+        var flushed = flushedIndex.get();
+        return end.position() <= (flushed == null ? 0 : flushed.end().position());
+    }
+
+    /// Records a successful flush of the file. Thread-safe.
+    void onFileFlushed(SegmentFlush part) {
+        var next = new IndexSnapshot(part.entries(), part.end());
+        flushedIndex.updateAndGet(
+                last ->
+                        last != null && last.end().position() > next.end().position()
+                                ? last
+                                : next);
+    }
+
+    /// Applies a successful flush of the segment's own files. Must not be called if the log was
+    /// truncated after the flush began.
     public void onFlushed(SegmentFlush part) {
-        flushedBytes = Math.max(flushedBytes, part.end().position());
-        durableIndex = new IndexSnapshot(part.entries(), part.end());
+        durableBytes = Math.max(durableBytes, part.end().position());
+        journaled = null;
+        onFileFlushed(part);
         entryDirty = false;
         if (part.sealed() == sealed) {
             sidecarDirty = false;
@@ -531,6 +588,13 @@ public final class LogSegment {
                 // Recovery deletes the leftover file.
             }
         }
+    }
+
+    /// Returns whether the segment is active and its appends extend the file, so that they outgrow
+    /// any mapping. Thread-safe.
+    boolean isExtendedByAppends() {
+        var current = preallocator;
+        return !sealed && current != null && current.allocatedBytes() <= sizeBytes;
     }
 
     SegmentMapping mapping() {

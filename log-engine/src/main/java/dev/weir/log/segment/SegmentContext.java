@@ -12,9 +12,11 @@ import java.util.concurrent.Executor;
 /// @param preallocationBudget the limit on preallocated space
 /// @param background runs asynchronous work, such as preallocation, unmapping and deletion
 /// @param buffers the buffers for reads through file channels
+/// @param maxJournalEntryBytes the size of the largest flush that uses the journal; 0 without one
 public record SegmentContext(
         Disk disk,
         MmapBudget mmapBudget,
         PreallocationBudget preallocationBudget,
         Executor background,
-        ReadBufferPool buffers) {}
+        ReadBufferPool buffers,
+        int maxJournalEntryBytes) {}

@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.segment;
 
+import dev.weir.log.LogException;
+import dev.weir.record.BatchValidationResult;
+import dev.weir.record.BatchValidator;
+
+import java.nio.ByteBuffer;
+
 /// The part of a log flush that covers one segment. The log's writer captures the segment's state,
-/// and a flush thread then syncs its files.
+/// and a flush thread then syncs its files or copies its new batches to the journal.
 ///
 /// @param segment the segment, retained until [#release]
 /// @param end the end of its batches when the flush began
@@ -25,7 +31,7 @@ public record SegmentFlush(
 
     /// Flushes the batches and, if necessary, writes and flushes the sidecar. Blocks on disk I/O.
     public void run() {
-        if (unflushedBytes > 0 || entryDirty) {
+        if (!segment.isFlushedTo(end) || entryDirty) {
             segment.file().flush();
         }
         var sidecar = segment.sidecar();
@@ -40,6 +46,54 @@ public record SegmentFlush(
             if (sealed) {
                 sidecar.close(); // A truncation reopens it.
             }
+        }
+    }
+
+    /// Returns the position of the first batch that was not durable.
+    public int startPosition() {
+        return end.position() - unflushedBytes;
+    }
+
+    /// Copies the batches that were not durable, from the page cache.
+    ///
+    /// @return `false` if they cannot be read or are not intact, which happens if the kernel has
+    ///   failed to write their pages and has discarded them. The target's content is then
+    ///   undefined.
+    public boolean tryCopyBatches(ByteBuffer target) {
+        var batches = target.slice(target.position(), unflushedBytes);
+        try {
+            segment.file().read(startPosition(), batches);
+        } catch (LogException _) {
+            return false;
+        }
+        batches.flip();
+        int at = 0;
+        while (at < batches.limit()
+                && BatchValidator.checkStored(batches, at, batches.limit() - at)
+                        instanceof BatchValidationResult.Valid(var batch)) {
+            at += batch.sizeBytes();
+        }
+        target.position(target.position() + at);
+        return at == unflushedBytes;
+    }
+
+    /// Flushes batches that are durable in the journal, so that the journal can discard them. May
+    /// be called after [#release]. Thread-safe; blocks on disk I/O.
+    public void flushJournaled() {
+        // A segment is released only after its journaled batches are flushed or durably removed.
+        if (segment.isFlushedTo(end) || !segment.tryRetain()) {
+            return;
+        }
+        try {
+            segment.file().flush();
+            segment.onFileFlushed(this);
+            if (segment.sidecar().pendingEntries(entries) >= ENTRIES_PER_WRITE) {
+                segment.sidecar().writeEntries(entries);
+            }
+        } catch (LogException.MissingFileException _) {
+            // Another process has deleted a file. Its descriptor was closed, and so flushed.
+        } finally {
+            segment.release();
         }
     }
 

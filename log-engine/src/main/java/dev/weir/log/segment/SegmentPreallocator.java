@@ -94,6 +94,11 @@ final class SegmentPreallocator {
         return stepBytes;
     }
 
+    /// Returns the size of the file, including preallocated space. Thread-safe.
+    long allocatedBytes() {
+        return allocatedBytes;
+    }
+
     /// Takes over the budget reservation of a file that was preallocated before the segment was
     /// created.
     void adopt(long bytes) {
@@ -118,7 +123,8 @@ final class SegmentPreallocator {
     ///
     /// @param writtenBytes the size of the write
     /// @param endPosition the position at which it ended
-    void afterWrite(long writtenBytes, long endPosition) {
+    /// @param mayStartStep whether the file will be flushed soon, so that zeros pay off
+    void afterWrite(long writtenBytes, long endPosition, boolean mayStartStep) {
         var consumed = Math.min(writtenBytes, reserved.get());
         if (consumed > 0) {
             releaseReserved(consumed);
@@ -126,7 +132,8 @@ final class SegmentPreallocator {
         if (endPosition > allocatedBytes) {
             allocatedBytes = endPosition;
         }
-        if (!taskPending
+        if (mayStartStep
+                && !taskPending
                 && (synced || writtenBytes < LARGE_WRITE_BYTES)
                 && endPosition >= resumePosition
                 && endPosition >= stepBytes / MIN_FILL_DIVISOR

@@ -25,6 +25,9 @@ import java.util.function.Consumer;
 /// written, and computing a CRC over a mapped page that the disk fails to read would crash the
 /// process.
 ///
+/// A segment whose flushes go to the journal has no preallocated space, so each append would need a
+/// new mapping. Its newest batches are copied from the page cache instead.
+///
 /// Large reads are copied because most pages are read only once, and mapping a page costs more than
 /// copying it together with many others in one system call (ADR 0019).
 ///
@@ -50,8 +53,9 @@ public final class SegmentReader {
 
     private record Extent(int position, int bytes, long baseOffset, long nextOffset) {}
 
-    /// Reads from a segment that is mapped. Such data was recently written by this process and is
-    /// normally in the page cache, so this rarely blocks on disk I/O.
+    /// Reads from a segment that is mapped, or from the end of an active one. Such data was
+    /// recently written by this process and is normally in the page cache, so this rarely blocks on
+    /// disk I/O.
     ///
     /// @return empty if the data is not mapped or the segment is corrupt; an empty slice if there
     ///   are no batches between the offset and the limit
@@ -62,6 +66,17 @@ public final class SegmentReader {
             return Optional.empty();
         }
         var end = segment.sizeBytes();
+        if (context.maxJournalEntryBytes() > 0
+                && segment.isExtendedByAppends()
+                && settledIndexAt(segment, request.offset()) == null) {
+            int start = segment.index().view().floorOffset(request.offset()).position();
+            if (end - start < MIN_COPY_BYTES) {
+                return Optional.of(readTail(segment, Math.min(start, end), end, request));
+            }
+            if (context.buffers().hasCapacity()) {
+                return Optional.of(readChannel(context, segment, request));
+            }
+        }
         var retained = segment.mapping().retain();
         if (retained.isEmpty()) {
             return Optional.empty();
@@ -116,6 +131,27 @@ public final class SegmentReader {
                 region.release();
             }
         }
+    }
+
+    /// Copies a few batches with one system call. A pooled buffer would be far larger.
+    ///
+    /// @param start the position of the index entry at or before the requested offset
+    private static LogSlice readTail(LogSegment segment, int start, int end, Request request) {
+        var tail = ByteBuffer.allocate(end - start);
+        segment.file().read(start, tail);
+        var headers = BatchHeaderReader.inBuffer(segment.path(), tail.clear(), start);
+        var extent = findExtent(headers, segment, end, request);
+        if (extent.bytes() == 0) {
+            return BufferLogSlice.empty(request.offset());
+        }
+        var batches = tail.slice(extent.position() - start, extent.bytes());
+        var valid = validPrefix(segment, extent, batches);
+        return new BufferLogSlice(
+                batches.limit(valid.bytes()).asReadOnlyBuffer(),
+                tail.capacity(),
+                valid.baseOffset(),
+                valid.nextOffset(),
+                () -> {});
     }
 
     private static boolean isLarge(LogSegment segment, int end, Request request) {

@@ -51,7 +51,7 @@ class SegmentPreallocatorTest {
         preallocator.beforeWrite(position + (long) bytes);
         file.write(position, ByteBuffer.wrap(content));
         position += bytes;
-        preallocator.afterWrite(bytes, position);
+        preallocator.afterWrite(bytes, position, true);
     }
 
     private void runBackground() {

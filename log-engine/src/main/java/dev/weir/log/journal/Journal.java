@@ -1,0 +1,295 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.journal;
+
+import dev.weir.log.LogException;
+import dev.weir.log.disk.Disk;
+import dev.weir.log.segment.SegmentFlush;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.IntConsumer;
+import java.util.function.LongSupplier;
+
+/// The write-ahead journal of one data directory. [#write] makes recent appends to any number of
+/// segments durable by copying them into one file. [#checkpoint] later flushes those segments, and
+/// frees the space of the copies.
+///
+/// The journal never waits for space. It refuses entries instead, and their logs flush their own
+/// files. Its file exists from the first write until [#remove].
+///
+/// Thread-safe. A write and a checkpoint can run at the same time.
+public final class Journal {
+    /// The intended interval between calls of [#checkpoint].
+    public static final long CHECKPOINT_INTERVAL_MS = 100;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
+
+    /// The checkpoint file is written once in this many rounds, unless space is short.
+    private static final int ROUNDS_PER_FILE_WRITE = 10;
+
+    /// The number of entries that are refused before the next attempt to get disk space.
+    private static final int ENTRIES_PER_RETRY = 100;
+
+    private final Disk disk;
+    private final Path directory;
+    private final JournalConfig config;
+    private final int maxSegments;
+    private final LongSupplier nonces;
+    private final JournalContents contents = new JournalContents();
+    private final LongAdder writtenEntries = new LongAdder();
+    private final LongAdder refusedEntries = new LongAdder();
+
+    private volatile @Nullable JournalFile file;
+
+    /// The content of the checkpoint file.
+    private volatile JournalCheckpoint stored = JournalCheckpoint.EMPTY;
+
+    /// Whether an entry has been refused for lack of a free chunk since [#stored] was written.
+    private volatile boolean isFull;
+
+    // Guarded by writeLock.
+    private final ReentrantLock writeLock = new ReentrantLock();
+    private @Nullable ByteBuffer frameBuffer;
+    private boolean isWritable = true;
+    private long retryAtRefusedEntries;
+
+    // Guarded by checkpointLock.
+    private final ReentrantLock checkpointLock = new ReentrantLock();
+    private final SegmentFlushPolicy policy;
+    private int roundsSinceFileWrite;
+    private long storedWrittenBytes;
+
+    /// Totals since the directory was opened, and the current usage.
+    ///
+    /// @param writes the number of frames, each of which took one flush
+    /// @param entries the number of log flushes that they served
+    /// @param refusedEntries the number of log flushes that did not fit
+    /// @param usedBytes the size of the frames that are needed until their segments are flushed
+    public record Statistics(long writes, long entries, long refusedEntries, long usedBytes) {}
+
+    /// Creates the journal of a directory in which [JournalReplay] has run. Performs no I/O.
+    ///
+    /// @param disk must fail permanently after its first I/O error, because a later flush of a
+    ///   segment would prove nothing
+    /// @param maxSegments the number of segments that can wait for a flush. Their files stay open.
+    public Journal(
+            Disk disk, Path directory, JournalConfig config, int maxSegments, LongSupplier nonces) {
+        this.disk = disk;
+        this.directory = directory;
+        this.config = config;
+        this.maxSegments = maxSegments;
+        this.nonces = nonces;
+        this.policy = new SegmentFlushPolicy(config.capacityBytes(), maxSegments);
+    }
+
+    /// Makes the new batches of segments durable, normally with one write and one flush. Blocks on
+    /// disk I/O.
+    ///
+    /// @param entries at most one for each segment, of at most [JournalConfig#maxEntryBytes]. The
+    ///   segment's files and all its earlier batches must be durable.
+    /// @param onDurable receives the index of each entry that has become durable. The others were
+    ///   refused. After an I/O error, a flush of their own files reports it.
+    public void write(List<SegmentFlush> entries, IntConsumer onDurable) {
+        writeLock.lock();
+        try {
+            var accepted = new ArrayList<Integer>();
+            for (int next = 0; next < entries.size(); ) {
+                next = writeFrame(entries, next, accepted);
+            }
+            writtenEntries.add(accepted.size());
+            refusedEntries.add(entries.size() - accepted.size());
+            accepted.forEach(onDurable::accept);
+        } finally {
+            writeLock.unlock();
+        }
+    }
+
+    /// Writes as many entries as fit in one chunk, beginning with `from`.
+    ///
+    /// @param accepted receives the indexes of the entries that were written
+    /// @return the index of the first entry that is neither written nor refused
+    private int writeFrame(List<SegmentFlush> entries, int from, List<Integer> accepted) {
+        var target = fileWithSpaceFor(entries.get(from));
+        if (target == null) {
+            return entries.size();
+        }
+        var frame = emptyFrame(target.remainingBytes());
+        var indexes = new ArrayList<Integer>();
+        int freeSegments = maxSegments - contents.segmentCount();
+        int next = from;
+        for (; next < entries.size() && sizeOf(entries.get(next)) <= frame.remaining(); next++) {
+            var entry = entries.get(next);
+            if ((contents.contains(entry.segment()) || freeSegments-- > 0)
+                    && tryAdd(entry, frame)) {
+                indexes.add(next);
+            }
+        }
+        if (!indexes.isEmpty()
+                && tryAppend(target, frame, indexes.stream().map(entries::get).toList())) {
+            accepted.addAll(indexes);
+        }
+        return next;
+    }
+
+    private static int sizeOf(SegmentFlush entry) {
+        return JournalFrame.ENTRY_HEADER_BYTES + entry.unflushedBytes();
+    }
+
+    /// Returns the file, positioned where a frame with this entry fits, or null if it has no space.
+    private @Nullable JournalFile fileWithSpaceFor(SegmentFlush entry) {
+        if (!isWritable || refusedEntries.sum() < retryAtRefusedEntries) {
+            return null;
+        }
+        try {
+            var current = file;
+            if (current == null) {
+                current = JournalFile.create(disk, directory, nonces.getAsLong() | 1, config);
+                file = current;
+            }
+            if (current.remainingBytes() >= JournalFrame.HEADER_BYTES + sizeOf(entry)
+                    || current.advanceToFreeChunk(stored.startSequence())) {
+                return current;
+            }
+        } catch (LogException e) {
+            LOG.debug("The journal of {} cannot grow", directory, e);
+            retryAtRefusedEntries = refusedEntries.sum() + ENTRIES_PER_RETRY;
+        }
+        isFull = true;
+        return null;
+    }
+
+    private ByteBuffer emptyFrame(int maxBytes) {
+        if (frameBuffer == null) {
+            frameBuffer = ByteBuffer.allocateDirect(config.chunkBytes());
+        }
+        return frameBuffer.clear().limit(maxBytes).position(JournalFrame.HEADER_BYTES);
+    }
+
+    private static boolean tryAdd(SegmentFlush entry, ByteBuffer frame) {
+        int start = frame.position();
+        JournalFrame.putEntryHeader(
+                frame, entry.segment().identity(), entry.startPosition(), entry.unflushedBytes());
+        if (entry.tryCopyBatches(frame)) {
+            return true;
+        }
+        frame.position(start);
+        return false;
+    }
+
+    private boolean tryAppend(JournalFile target, ByteBuffer frame, List<SegmentFlush> entries) {
+        try {
+            contents.onFrame(entries, target.append(frame, contents.nextSequence()));
+            return true;
+        } catch (LogException e) {
+            // The frame may be complete on disk, so its sequence number cannot be used again.
+            isWritable = false;
+            LOG.warn(
+                    "The journal of {} is not used until the node restarts: {}",
+                    directory,
+                    e.getMessage());
+            return false;
+        }
+    }
+
+    /// Returns whether [#checkpoint] has anything to do, now or later.
+    public boolean needsCheckpoint() {
+        return stored.startSequence() < contents.nextSequence();
+    }
+
+    /// Flushes some of the journaled segments, and frees the frames that are no longer needed. Call
+    /// it every [#CHECKPOINT_INTERVAL_MS]. Blocks on disk I/O.
+    ///
+    /// @throws LogException.DiskFailedException if the disk has failed; nothing is freed then
+    public void checkpoint() {
+        checkpointLock.lock();
+        try {
+            var current = file;
+            if (current == null) {
+                return;
+            }
+            policy.beginRound(contents);
+            while (policy.takeFlush(contents) || (isFull && isOldestFrameStored())) {
+                flushOldestSegment();
+            }
+            if (++roundsSinceFileWrite >= ROUNDS_PER_FILE_WRITE
+                    || isFull
+                    || contents.writtenBytes() - storedWrittenBytes > config.capacityBytes() / 8) {
+                storeNeededFrames(current);
+            }
+        } catch (LogException.DiskFullException | LogException.ResourcesExhaustedException e) {
+            LOG.debug("The checkpoint of the journal of {} is repeated later", directory, e);
+        } finally {
+            checkpointLock.unlock();
+        }
+    }
+
+    /// Returns whether writing the checkpoint file would free no frame.
+    private boolean isOldestFrameStored() {
+        return contents.oldest()
+                .filter(oldest -> oldest.firstSequence() <= stored.startSequence())
+                .isPresent();
+    }
+
+    private void flushOldestSegment() {
+        contents.beginFlush().flushJournaled();
+        contents.onFlushed();
+    }
+
+    private void storeNeededFrames(JournalFile current) {
+        roundsSinceFileWrite = 0;
+        storedWrittenBytes = contents.writtenBytes();
+        isFull = false;
+        var needed = contents.neededFrames();
+        if (!needed.equals(stored)) {
+            needed.write(disk, directory, current.id());
+            stored = needed;
+        }
+    }
+
+    public Statistics statistics() {
+        return new Statistics(
+                contents.nextSequence() - JournalCheckpoint.EMPTY.endSequence(),
+                writtenEntries.sum(),
+                refusedEntries.sum(),
+                contents.neededBytes());
+    }
+
+    /// Flushes all journaled segments and removes the journal. Later writes are refused.
+    ///
+    /// @throws LogException if that fails; the journal is then replayed at the next start
+    public void remove() {
+        close();
+        checkpointLock.lock();
+        try {
+            while (contents.oldest().isPresent()) {
+                flushOldestSegment();
+            }
+            JournalFile.remove(disk, directory);
+        } finally {
+            checkpointLock.unlock();
+        }
+    }
+
+    /// Closes the file and leaves it for a replay. Later writes are refused. Idempotent.
+    public void close() {
+        writeLock.lock();
+        try {
+            var current = file;
+            isWritable = false;
+            file = null;
+            if (current != null) {
+                current.close();
+            }
+        } finally {
+            writeLock.unlock();
+        }
+    }
+}

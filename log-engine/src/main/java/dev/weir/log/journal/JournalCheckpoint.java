@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.journal;
+
+import dev.weir.log.checkpoint.CheckpointFile;
+import dev.weir.log.disk.Disk;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/// The range of frames that a journal is known to hold, as stored in its checkpoint file.
+///
+/// The payload of kind `JRNL` is big-endian: the journal ID and these two numbers, each an int64.
+///
+/// @param startSequence the first frame that may be needed; earlier ones may be overwritten
+/// @param endSequence all frames before it were flushed, so none of them can be a torn tail
+record JournalCheckpoint(long startSequence, long endSequence) {
+    static final JournalCheckpoint EMPTY = new JournalCheckpoint(1, 1);
+
+    private static final int PAYLOAD_BYTES = 3 * Long.BYTES;
+
+    /// Returns empty if the file is missing or corrupt, or belongs to another journal.
+    static Optional<JournalCheckpoint> read(Disk disk, Path directory, long journalId) {
+        return file(disk, directory).read()
+                                instanceof CheckpointFile.ReadOutcome.Present(_, var payload)
+                        && payload.remaining() == PAYLOAD_BYTES
+                        && payload.getLong() == journalId
+                ? Optional.of(new JournalCheckpoint(payload.getLong(), payload.getLong()))
+                : Optional.empty();
+    }
+
+    /// Replaces the file. Durable on return, as are all other entries of the directory.
+    void write(Disk disk, Path directory, long journalId) {
+        var payload = ByteBuffer.allocate(PAYLOAD_BYTES);
+        payload.putLong(journalId).putLong(startSequence).putLong(endSequence);
+        file(disk, directory).write(payload.array());
+    }
+
+    private static CheckpointFile file(Disk disk, Path directory) {
+        return new CheckpointFile(disk, directory, JournalFile.CHECKPOINT_NAME, "JRNL", 1);
+    }
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.journal;
+
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.disk.Disk;
+import dev.weir.log.disk.DiskFile;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/// Applies the journal that a crash has left in a data directory, and removes it. Runs before any
+/// log is opened.
+///
+/// A frame is written only after the previous one is durable. An invalid frame is therefore a torn
+/// tail unless a later one is valid or the checkpoint file covers it, in which case acknowledged
+/// records may be lost.
+///
+/// No position of a segment is ever given other bytes (ADR 0003), so a replay can be repeated.
+public final class JournalReplay {
+    private static final Logger LOG = LoggerFactory.getLogger(JournalReplay.class);
+
+    private record FrameLocation(long position, int bytes) {}
+
+    private final long journalId;
+    private final SegmentRestorer segments;
+    private final Consumer<String> onLoss;
+
+    private JournalReplay(long journalId, SegmentRestorer segments, Consumer<String> onLoss) {
+        this.journalId = journalId;
+        this.segments = segments;
+        this.onLoss = onLoss;
+    }
+
+    /// Replays and removes the directory's journal, if it has one. Durable on return. If this
+    /// throws, the journal remains.
+    ///
+    /// @param onLoss receives each reason why acknowledged records may be lost. It must record the
+    ///   loss durably, because the journal is removed nevertheless.
+    public static void run(
+            Disk disk, Path directory, SegmentRestorer.Logs logs, Consumer<String> onLoss) {
+        var id = LogDirectoryIdentity.journalId(disk, directory);
+        if (id.isPresent()) {
+            try (var segments = new SegmentRestorer(disk, directory, logs, onLoss)) {
+                new JournalReplay(id.getAsLong(), segments, onLoss).replay(disk, directory);
+            }
+        }
+        JournalFile.remove(disk, directory);
+    }
+
+    private void replay(Disk disk, Path directory) {
+        var path = directory.resolve(JournalFile.NAME);
+        if (!disk.exists(path)) {
+            onLoss.accept(JournalFile.NAME + " is missing");
+            return;
+        }
+        var checkpoint = JournalCheckpoint.read(disk, directory, journalId);
+        if (checkpoint.isEmpty()) {
+            onLoss.accept(JournalFile.CHECKPOINT_NAME + " is missing or corrupt");
+        }
+        var needed = checkpoint.orElse(JournalCheckpoint.EMPTY);
+        try (var file = disk.open(path)) {
+            var buffer =
+                    ByteBuffer.allocate(
+                            (int) Math.min(file.sizeBytes(), JournalConfig.MAX_CHUNK_BYTES));
+            var frames = findFrames(file, buffer).tailMap(needed.startSequence(), true);
+            long endSequence =
+                    Math.max(needed.endSequence(), frames.isEmpty() ? 0 : frames.lastKey() + 1);
+            long missingFrames = endSequence - needed.startSequence() - frames.size();
+            if (checkpoint.isPresent() && missingFrames > 0) {
+                onLoss.accept(
+                        JournalFile.NAME + " is corrupt (missing frames: " + missingFrames + ")");
+            }
+            frames.values().forEach(location -> apply(file, location, buffer));
+            int segmentCount = segments.flush();
+            LOG.atInfo()
+                    .addKeyValue("directory", directory)
+                    .addKeyValue("frames", frames.size())
+                    .addKeyValue("segments", segmentCount)
+                    .log("Replayed the journal");
+        }
+    }
+
+    /// Returns all intact frames, by sequence number. No frame crosses the end of a buffer.
+    private NavigableMap<Long, FrameLocation> findFrames(DiskFile file, ByteBuffer buffer) {
+        var frames = new TreeMap<Long, FrameLocation>();
+        for (long start = 0; start < file.sizeBytes(); start += buffer.capacity()) {
+            file.read(
+                    start,
+                    buffer.clear(),
+                    at -> onLoss.accept(JournalFile.NAME + " is unreadable at position " + at));
+            buffer.flip();
+            for (int index = 0; index < buffer.limit(); index += JournalConfig.MIN_BLOCK_BYTES) {
+                var frame = JournalFrame.at(buffer, index, journalId).orElse(null);
+                if (frame != null) {
+                    frames.put(
+                            frame.sequence(), new FrameLocation(start + index, frame.sizeBytes()));
+                }
+            }
+        }
+        return frames;
+    }
+
+    private void apply(DiskFile file, FrameLocation location, ByteBuffer buffer) {
+        file.read(location.position(), buffer.clear().limit(location.bytes()));
+        JournalFrame.at(buffer.flip(), 0, journalId)
+                .ifPresentOrElse(
+                        frame -> frame.entries().forEach(segments::restore),
+                        () ->
+                                onLoss.accept(
+                                        JournalFile.NAME
+                                                + " is corrupt at position "
+                                                + location.position()));
+    }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.journal;
+
+/// Decides how many journaled segments each checkpoint round flushes: a few, unless the journal
+/// would fill up. The flushes are spread evenly, because a burst would use up a volume's IOPS and
+/// delay the journal's own writes.
+///
+/// Not thread-safe.
+final class SegmentFlushPolicy {
+    /// The flushes of a round in which the journal has enough space.
+    private static final int MIN_FLUSHES_PER_ROUND = 2;
+
+    /// A segment waits for this many rounds, so that a busy one is not flushed in each.
+    static final int MIN_AGE_ROUNDS = 10;
+
+    private final long capacityBytes;
+    private final int maxSegments;
+
+    private long round;
+    private long writtenBytes;
+    private long allowedFlushes;
+    private long requiredFlushes;
+
+    /// @param maxSegments the number of segments that can be in the journal
+    SegmentFlushPolicy(long capacityBytes, int maxSegments) {
+        this.capacityBytes = capacityBytes;
+        this.maxSegments = maxSegments;
+    }
+
+    /// Starts a round. At its pace, every segment is flushed while half of the journal is written.
+    void beginRound(JournalContents contents) {
+        long newBytes = contents.writtenBytes() - writtenBytes;
+        writtenBytes += newBytes;
+        round = contents.nextRound();
+        allowedFlushes = contents.segmentCount() + 1L;
+        requiredFlushes =
+                Math.max(
+                        MIN_FLUSHES_PER_ROUND,
+                        Math.ceilDiv(2 * newBytes * contents.segmentCount(), capacityBytes));
+    }
+
+    /// Returns whether to flush the oldest segment now, and counts that flush.
+    boolean takeFlush(JournalContents contents) {
+        var oldest = contents.oldest().orElse(null);
+        // The limit ends a round while segments are added as fast as they are flushed.
+        if (oldest == null || allowedFlushes-- == 0) {
+            return false;
+        }
+        boolean isOld =
+                round - oldest.round() >= MIN_AGE_ROUNDS
+                        || contents.neededBytes() > capacityBytes / 4;
+        return (isOld && requiredFlushes-- > 0)
+                || contents.neededBytes() > capacityBytes / 4 * 3
+                || contents.segmentCount() > maxSegments - maxSegments / 4;
+    }
+}

@@ -1,0 +1,348 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.checkpoint.CheckpointFile;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.inspection.InspectionVisitor;
+import dev.weir.log.inspection.LogInspector;
+import dev.weir.log.journal.JournalConfig;
+import dev.weir.log.journal.JournalFile;
+import dev.weir.log.sim.CrashPolicy;
+import dev.weir.log.sim.DiskOperation;
+import dev.weir.log.sim.SimulatedDisk;
+
+import org.junit.jupiter.api.Test;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+
+/// Tests the cost, the limits and the faults of the journal. Its simulation and [CrashPointTest]
+/// cover crashes.
+class JournalTest {
+    private static final Path PATH = Path.of("/data");
+    private static final Path JOURNAL = PATH.resolve(JournalFile.NAME);
+    private static final int BLOCK_BYTES = 512;
+    private static final int CHUNK_BYTES = 8_192;
+    private static final LogConfig LOG_CONFIG = new LogConfig(1 << 20, Long.MAX_VALUE, 200);
+    private static final LogDirectoryConfig CONFIG =
+            LogFixture.BUDGETS.withJournal(new JournalConfig(BLOCK_BYTES, CHUNK_BYTES, 16));
+
+    private final SimulatedDisk disk = new SimulatedDisk();
+    private final LogFixture fixture = LogFixture.formatted(disk, PATH);
+    private final List<Path> flushedFiles = new ArrayList<>();
+    private LogDirectory directory;
+    private List<PartitionLog> logs;
+
+    /// Opens logs whose files are durable, each with one record.
+    private void start(LogDirectoryConfig config, int logCount) {
+        directory = fixture.open(config, Runnable::run);
+        logs = IntStream.range(0, logCount).mapToObj(index -> open(directory, index)).toList();
+        assertThat(appendAndFlush(logs)).as("first flushes").isEqualTo(logCount);
+        directory.checkpoint();
+        disk.observe(
+                operation -> {
+                    if (operation.kind() == DiskOperation.Kind.FLUSH) {
+                        flushedFiles.add(operation.path());
+                    }
+                });
+    }
+
+    private static PartitionLog open(LogDirectory directory, int index) {
+        return PartitionLog.open(
+                directory, new TopicIdPartition(new UUID(1, 1), index), LOG_CONFIG, 0);
+    }
+
+    /// Makes one more record of each log durable, and returns how many the journal refused.
+    private int appendAndFlush(List<PartitionLog> some) {
+        some.forEach(log -> log.append(LogFixture.batch("value", 1), 0, 0));
+        return flush(some);
+    }
+
+    private int flush(List<PartitionLog> some) {
+        var tickets = some.stream().map(log -> log.beginFlush().orElseThrow()).toList();
+        var refused = directory.journalFlush(tickets);
+        refused.forEach(Runnable::run);
+        for (int i = 0; i < some.size(); i++) {
+            var log = some.get(i);
+            assertThat(log.complete(tickets.get(i)))
+                    .isEqualTo(new FlushResult.Durable(log.logEndOffset()));
+        }
+        return refused.size();
+    }
+
+    /// Starts one log with `count` more records in the journal, each in a frame of one block.
+    private void startWithFrames(int count) {
+        start(CONFIG, 1);
+        IntStream.range(0, count).forEach(_ -> assertThat(appendAndFlush(logs)).isZero());
+    }
+
+    private LogDirectory reopen(SimulatedDisk crashed) {
+        return fixture.on(crashed).open(CONFIG, Runnable::run);
+    }
+
+    private SimulatedDisk afterPowerLoss() {
+        return disk.crashed(CrashPolicy.none());
+    }
+
+    private Path segment() {
+        return logs.getFirst().segments().getFirst().file();
+    }
+
+    private long segmentFlushes() {
+        return flushedFiles.stream().filter(file -> file.toString().endsWith(".log")).count();
+    }
+
+    @Test
+    void oneFlushMakesTheAppendsOfAllLogsDurable() {
+        start(CONFIG, 20);
+        appendAndFlush(logs);
+        flushedFiles.clear();
+
+        assertThat(appendAndFlush(logs)).isZero();
+
+        assertThat(flushedFiles).containsExactly(JOURNAL);
+        assertThat(directory.preallocatedBytes()).isZero();
+        var recovered = reopen(afterPowerLoss());
+        assertThat(recovered.isUnverified()).isFalse();
+        assertThat(IntStream.range(0, 20).mapToObj(index -> open(recovered, index).logEndOffset()))
+                .containsOnly(3L);
+    }
+
+    @Test
+    void largeAppendAndNewEpochFlushTheLogsOwnFiles() {
+        startWithFrames(1);
+        var log = logs.getFirst();
+
+        log.append(LogFixture.batch("x".repeat(CHUNK_BYTES / 2), 1), 0, 0);
+        assertThat(flush(logs)).isOne();
+        log.append(LogFixture.batch("value", 1), 1, 0);
+        assertThat(flush(logs)).isOne();
+        log.append(LogFixture.batch("value", 1), 1, 0);
+        assertThat(flush(logs)).isZero();
+    }
+
+    @Test
+    void newestRecordsAreReadWithoutBlockingOrMapping() {
+        startWithFrames(10);
+
+        var result = logs.getFirst().read(9, 1 << 20, 10, false);
+
+        var slice = ((ReadResult.Batches) result).slice();
+        assertThat(slice.nextOffset()).isEqualTo(10);
+        assertThat(LogFixture.copy(slice.buffer()))
+                .isEqualTo(LogFixture.batches(logs.getFirst(), 9, 1).getFirst());
+        assertThat(directory.mappingCount()).isZero();
+    }
+
+    @Test
+    void segmentsAreFlushedAFewAtATimeUntilTheJournalIsEmpty() {
+        start(CONFIG, 30);
+        appendAndFlush(logs);
+
+        for (int round = 0; round < 100 && directory.journal().needsCheckpoint(); round++) {
+            long before = segmentFlushes();
+            directory.journal().checkpoint();
+            assertThat(segmentFlushes() - before).isLessThanOrEqualTo(2);
+        }
+
+        assertThat(directory.journal().needsCheckpoint()).isFalse();
+        assertThat(segmentFlushes()).isEqualTo(30);
+        assertThat(logs).allMatch(log -> log.recoveryPoint() == 2);
+    }
+
+    @Test
+    void checkpointsKeepUpWithASteadyLoad() {
+        start(CONFIG, 40);
+
+        for (int round = 0; round < 100; round++) {
+            assertThat(appendAndFlush(logs)).as("refused in round %d", round).isZero();
+            directory.journal().checkpoint();
+        }
+
+        assertThat(segmentFlushes()).isLessThan(40 * 100 / 8);
+    }
+
+    @Test
+    void fullJournalRefusesEntriesUntilACheckpoint() {
+        start(CONFIG.withJournal(new JournalConfig(BLOCK_BYTES, BLOCK_BYTES, 2)), 1);
+
+        assertThat(IntStream.range(0, 3).map(_ -> appendAndFlush(logs))).containsExactly(0, 0, 1);
+        assertThat(directory.journal().statistics().refusedEntries()).isOne();
+        directory.journal().checkpoint();
+
+        assertThat(appendAndFlush(logs)).isZero();
+        assertThat(open(reopen(afterPowerLoss()), 0).logEndOffset()).isEqualTo(5);
+    }
+
+    @Test
+    void logsFlushTheirOwnFilesIfTheDiskHasNoSpaceForAJournal() {
+        start(CONFIG, 1);
+        disk.limitTo(CHUNK_BYTES / 2);
+
+        assertThat(appendAndFlush(logs)).isOne();
+
+        assertThat(directory.failure()).isEmpty();
+        var recovered = reopen(afterPowerLoss());
+        assertThat(recovered.isUnverified()).isFalse();
+        assertThat(open(recovered, 0).logEndOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void journaledSegmentsUseAtMostHalfOfTheFileDescriptors() {
+        start(CONFIG.withMaxOpenFiles(20), 14);
+
+        assertThat(appendAndFlush(logs)).isEqualTo(4);
+    }
+
+    @Test
+    void batchThatIsCorruptInThePageCacheIsNotJournaled() {
+        startWithFrames(1);
+        var log = logs.getFirst();
+        log.append(LogFixture.batch("value", 1), 0, 0);
+
+        disk.corruptCache(segment(), (int) log.sizeBytes() - 1, 1);
+
+        assertThat(directory.journalFlush(List.of(log.beginFlush().orElseThrow()))).hasSize(1);
+    }
+
+    @Test
+    void invalidLastFrameIsATornTail() {
+        startWithFrames(3);
+        disk.corrupt(JOURNAL, 2 * BLOCK_BYTES + 100, 1);
+
+        var recovered = reopen(afterPowerLoss());
+
+        assertThat(recovered.isUnverified()).isFalse();
+        assertThat(open(recovered, 0).logEndOffset()).isEqualTo(3);
+    }
+
+    @Test
+    void invalidFrameBeforeTheLastIsReportedAsALoss() {
+        startWithFrames(3);
+        disk.corrupt(JOURNAL, BLOCK_BYTES + 100, 1);
+        var crashed = afterPowerLoss();
+
+        var recovered = reopen(crashed);
+
+        assertThat(recovered.isUnverified()).isTrue();
+        assertThat(open(recovered, 0).logEndOffset()).isEqualTo(2);
+        assertThat(reopen(crashed.crashed(CrashPolicy.none())).isUnverified())
+                .as("after another crash")
+                .isTrue();
+    }
+
+    @Test
+    void invalidLastFrameIsALossIfACheckpointHasSeenIt() {
+        start(CONFIG, 3);
+        appendAndFlush(logs);
+        IntStream.range(0, 10).forEach(_ -> directory.journal().checkpoint());
+        disk.corrupt(JOURNAL, 100, 1);
+
+        assertThat(reopen(afterPowerLoss()).isUnverified()).isTrue();
+    }
+
+    @Test
+    void missingJournalIsReportedAsALossAndLeavesTheLogUsable() {
+        startWithFrames(3);
+        directory.checkpoint();
+        var crashed = afterPowerLoss();
+        crashed.delete(JOURNAL);
+        crashed.delete(PATH.resolve(JournalFile.CHECKPOINT_NAME));
+
+        var recovered = reopen(crashed);
+
+        assertThat(recovered.isUnverified()).isTrue();
+        assertThat(open(recovered, 0).logEndOffset()).isOne();
+    }
+
+    @Test
+    void journalWithoutItsCheckpointIsStillReplayed() {
+        startWithFrames(3);
+        var crashed = afterPowerLoss();
+        crashed.delete(PATH.resolve(JournalFile.CHECKPOINT_NAME));
+
+        var recovered = reopen(crashed);
+
+        assertThat(recovered.isUnverified()).isTrue();
+        assertThat(open(recovered, 0).logEndOffset()).isEqualTo(4);
+    }
+
+    @Test
+    void segmentWithoutItsSidecarIsReportedAsALoss() {
+        startWithFrames(3);
+        var crashed = afterPowerLoss();
+        crashed.delete(Path.of(segment().toString().replace(".log", ".sidecar")));
+
+        assertThat(reopen(crashed).isUnverified()).isTrue();
+    }
+
+    @Test
+    void unreadablePageOfASegmentDoesNotFailTheDirectory() {
+        startWithFrames(3);
+        var crashed = afterPowerLoss();
+        crashed.makeUnreadable(segment(), 0);
+
+        var recovered = reopen(crashed);
+
+        assertThat(recovered.isUnverified()).isTrue();
+        assertThat(recovered.failure()).isEmpty();
+    }
+
+    @Test
+    void replayWithoutDiskSpaceFailsAndCanBeRepeated() {
+        startWithFrames(3);
+        var crashed = afterPowerLoss();
+
+        crashed.limitTo(0);
+        assertThatThrownBy(() -> reopen(crashed))
+                .isInstanceOf(LogException.DiskFullException.class);
+        crashed.limitTo(Long.MAX_VALUE);
+
+        assertThat(open(reopen(crashed), 0).logEndOffset()).isEqualTo(4);
+    }
+
+    @Test
+    void directoryHasANewerFormatAndWarnsToolsOnlyWhileItHasAJournal() {
+        startWithFrames(1);
+        assertThat(identityText()).startsWith("version=2\n");
+        assertThat(journalsThatToolsReport()).containsExactly(PATH);
+
+        logs.getFirst().close();
+        directory.close();
+
+        assertThat(identityText()).startsWith("version=1\n");
+        assertThat(journalsThatToolsReport()).isEmpty();
+        assertThat(disk.openFiles()).isZero();
+        assertThat(open(reopen(afterPowerLoss()), 0).logEndOffset()).isEqualTo(2);
+    }
+
+    private String identityText() {
+        return new String(
+                CheckpointFile.readBytes(disk, PATH.resolve(LogDirectoryIdentity.FILE), 4_096)
+                        .orElseThrow(),
+                UTF_8);
+    }
+
+    private List<Path> journalsThatToolsReport() {
+        var found = new ArrayList<Path>();
+        LogInspector.inspect(
+                disk,
+                PATH,
+                new InspectionVisitor() {
+                    @Override
+                    public void journal(Path dataDirectory) {
+                        found.add(dataDirectory);
+                    }
+                });
+        return found;
+    }
+}
