@@ -11,6 +11,7 @@ import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.NodeMetric;
 import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.log.journal.Journal;
 import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.storage.DataDirectories;
@@ -53,6 +54,7 @@ final class NodeGauges {
         metrics.count(
                 NodeMetric.PARTITION_COMMITTED_TRUNCATIONS, sources.data::committedTruncations);
         registerScrubs(metrics, sources.data.scrubbers());
+        registerJournals(metrics, sources.data);
         metrics.gauge(NodeMetric.PARTITIONS, () -> sources.data.partitions().all().size());
         metrics.gauge(
                 NodeMetric.PARTITIONS_LEADING, () -> count(sources.data, PartitionStatus::leading));
@@ -71,6 +73,18 @@ final class NodeGauges {
         metrics.gauge(
                 NodeMetric.CONTROLLER_ACTIVE,
                 () -> sources.metadata.status().isActiveController() ? 1 : 0);
+    }
+
+    private static void registerJournals(NodeMetrics metrics, DataDirectories data) {
+        metrics.count(
+                NodeMetric.JOURNAL_WRITES, () -> data.journalTotal(Journal.Statistics::writes));
+        metrics.count(
+                NodeMetric.JOURNAL_ENTRIES, () -> data.journalTotal(Journal.Statistics::entries));
+        metrics.count(
+                NodeMetric.JOURNAL_REFUSED,
+                () -> data.journalTotal(Journal.Statistics::refusedEntries));
+        metrics.gauge(
+                NodeMetric.JOURNAL_USED, () -> data.journalTotal(Journal.Statistics::usedBytes));
     }
 
     private static void registerScrubs(NodeMetrics metrics, List<DirectoryScrubber> scrubbers) {

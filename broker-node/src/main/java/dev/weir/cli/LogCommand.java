@@ -42,6 +42,13 @@ final class LogCommand extends Subcommand.Group {
                 new Subcommand("restore", LogRestoreCommand::new));
     }
 
+    static String journalWarning(Path dataDirectory) {
+        return "warning: "
+                + dataDirectory
+                + " has a journal, because its node is running or has crashed. After a power loss,"
+                + " the segments lack their latest records until the node has started again.";
+    }
+
     /// The base class of `dump` and `verify`, which scan segment files.
     abstract static class AbstractOfflineCommand implements Callable<Integer>, InspectionVisitor {
         @Parameters(
@@ -86,6 +93,11 @@ final class LogCommand extends Subcommand.Group {
                         path + " is not a segment: specify a file like 00000000000000000000.log",
                         e);
             }
+        }
+
+        @Override
+        public final void journal(Path dataDirectory) {
+            spec.commandLine().getErr().println(journalWarning(dataDirectory));
         }
 
         final boolean isJsonOutput() {

@@ -125,6 +125,11 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
         }
     }
 
+    @Override
+    public void journal(Path dataDirectory) {
+        err().println(LogCommand.journalWarning(dataDirectory));
+    }
+
     private void findOutcomes() {
         LogInspector.inspect(
                 new RealDisk(),

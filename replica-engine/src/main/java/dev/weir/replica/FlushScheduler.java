@@ -16,6 +16,8 @@ import java.util.function.Consumer;
 /// everything that is appended during that flush or while it waits for a slot. The busier the
 /// directory, the longer the wait and the more each flush covers.
 ///
+/// Small flushes need no slot: those of all logs share the writes of a [JournalQueue].
+///
 /// Thread-safe. The queue is bounded because each log is in it at most once.
 public final class FlushScheduler {
 
@@ -37,6 +39,7 @@ public final class FlushScheduler {
     private final Executor executor;
     private final Consumer<Runnable> timer;
     private final Consumer<List<FlushTicket>> groupFlusher;
+    private final JournalQueue journal;
     private final int maxSlots;
     private final Object lock = new Object();
     private final ArrayDeque<Client> waiting = new ArrayDeque<>();
@@ -50,13 +53,22 @@ public final class FlushScheduler {
 
     private record GroupedFlush(FlushTicket flush, Runnable onComplete) {}
 
-    /// Creates a scheduler that does not time flushes and runs the flushes of a group one by one.
+    /// Creates a scheduler that does not time flushes, runs the flushes of a group one by one, and
+    /// has no journal.
     ///
     /// @param executor runs flushes and the mailbox turns that follow them; its threads must never
     ///   be interrupted
     /// @param maxSlots the maximum number of concurrent flushes
     public FlushScheduler(Executor executor, int maxSlots) {
-        this(executor, maxSlots, Runnable::run, flushes -> flushes.forEach(Runnable::run));
+        this(
+                executor,
+                maxSlots,
+                new JournalQueue(executor, refused -> refused, JournalQueue.Timer.NONE));
+    }
+
+    /// Like [#FlushScheduler(Executor, int)], with a journal.
+    public FlushScheduler(Executor executor, int maxSlots, JournalQueue journal) {
+        this(executor, maxSlots, Runnable::run, flushes -> flushes.forEach(Runnable::run), journal);
     }
 
     /// @param executor runs flushes and the mailbox turns that follow them; needs more than
@@ -68,13 +80,15 @@ public final class FlushScheduler {
             Executor executor,
             int maxSlots,
             Consumer<Runnable> timer,
-            Consumer<List<FlushTicket>> groupFlusher) {
+            Consumer<List<FlushTicket>> groupFlusher,
+            JournalQueue journal) {
         if (maxSlots < 1) {
             throw new IllegalArgumentException("maxSlots must be at least 1, but is " + maxSlots);
         }
         this.executor = executor;
         this.timer = timer;
         this.groupFlusher = groupFlusher;
+        this.journal = journal;
         this.maxSlots = maxSlots;
     }
 
@@ -104,6 +118,20 @@ public final class FlushScheduler {
                     } finally {
                         release();
                         onComplete.run();
+                    }
+                });
+    }
+
+    /// Like [#run], for a flush that can go to the journal. The caller holds no slot. If the
+    /// journal is full, the flush waits for one, which slows its producers down.
+    public void runInJournal(FlushTicket flush, Runnable onComplete) {
+        Client direct = () -> run(flush, onComplete);
+        journal.add(
+                flush,
+                onComplete,
+                () -> {
+                    if (request(direct)) {
+                        direct.onFlushSlot();
                     }
                 });
     }

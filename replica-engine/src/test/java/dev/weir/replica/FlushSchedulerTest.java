@@ -68,7 +68,11 @@ class FlushSchedulerTest {
         var sizes = new ArrayList<Integer>();
         var scheduler =
                 new FlushScheduler(
-                        threads::add, 1, Runnable::run, flushes -> sizes.add(flushes.size()));
+                        threads::add,
+                        1,
+                        Runnable::run,
+                        flushes -> sizes.add(flushes.size()),
+                        new JournalQueue(threads::add, all -> all, JournalQueue.Timer.NONE));
         scheduler.request(client("first"));
         for (var i = 0; i < FlushScheduler.GROUP_FLUSH_THRESHOLD + 2; i++) {
             scheduler.request(

@@ -266,8 +266,26 @@ public enum NodeMetric {
     FLUSHES(
             "weir_flush_duration_seconds",
             "histogram",
-            "Time taken to flush one partition's log to disk. The histogram's count is the number"
-                    + " of flushes."),
+            "Time taken by one flush to disk: of the journal, or of one partition's log. The"
+                    + " histogram's count is the number of flushes."),
+    JOURNAL_WRITES(
+            "weir_journal_writes_total",
+            "counter",
+            "Writes to the journals of this node's data directories. Each takes one flush."),
+    JOURNAL_ENTRIES(
+            "weir_journal_entries_total",
+            "counter",
+            "Flushes of partitions that were served by a write to a journal."),
+    JOURNAL_REFUSED(
+            "weir_journal_refused_entries_total",
+            "counter",
+            "Small flushes that went to a partition's own files, because the journal or the disk"
+                    + " was full. A rising value means that the disk cannot keep up."),
+    JOURNAL_USED(
+            "weir_journal_used_bytes",
+            "gauge",
+            "Size of the journal entries that a restart after a crash would replay. The limit is"
+                    + " 128 MiB for each data directory."),
     FLUSH_OLDEST(
             "weir_flush_oldest_seconds",
             "gauge",

@@ -257,8 +257,12 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         pushStreams.pump(view, justAppended);
         justAppended = null;
         // Flush after pushing, because replication takes longer than the local flush.
-        if (!closed && !truncation.isInProgress() && flusher.tryAcquireSlot()) {
-            beginFlush();
+        if (!closed && !truncation.isInProgress() && flusher.isDue()) {
+            if (log.canJournalFlush()) {
+                flusher.beginInJournal(log.beginFlush());
+            } else if (flusher.tryAcquireSlot()) {
+                beginFlush();
+            }
         }
         wantsTicks =
                 view.wantsTicks() || truncation.isAwaitingRetry() || pushStreams.isAwaitingRetry();

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// Runs one partition's log flushes, at most one at a time. Tracks whether a flush is needed,
-/// obtains a slot from the [FlushScheduler], and starts the flush.
+/// obtains a slot from the [FlushScheduler] unless the flush goes to the journal, and starts it.
 ///
 /// Not thread-safe: confined to the partition's mailbox.
 final class PartitionFlusher implements FlushScheduler.Client {
@@ -48,14 +48,26 @@ final class PartitionFlusher implements FlushScheduler.Client {
         return state == State.NONE;
     }
 
-    /// Requests a slot if a flush is needed and none is queued or running.
+    /// Returns whether a flush is needed and none is queued or running.
+    boolean isDue() {
+        return isRequested && state == State.NONE;
+    }
+
+    /// Starts a flush that [is due][#isDue] and can go to the journal.
+    void beginInJournal(Optional<FlushTicket> ticket) {
+        isRequested = false;
+        ticket.ifPresent(
+                flush -> {
+                    state = State.RUNNING;
+                    scheduler.runInJournal(flush, completionOf(flush));
+                });
+    }
+
+    /// Requests a slot for a flush that [is due][#isDue].
     ///
     /// @return whether the slot was granted immediately, in which case the caller must call
     ///   [#begin]
     boolean tryAcquireSlot() {
-        if (!isRequested || state != State.NONE) {
-            return false;
-        }
         isRequested = false;
         state = State.QUEUED;
         return scheduler.request(this);
@@ -78,10 +90,7 @@ final class PartitionFlusher implements FlushScheduler.Client {
                 started = true;
                 state = State.RUNNING;
                 var flush = ticket.get();
-                Runnable onComplete =
-                        () ->
-                                onFlushEnded.accept(
-                                        new PartitionMailboxMessage.FlushCompleted(flush));
+                var onComplete = completionOf(flush);
                 if (flush.canGroupFlush()) {
                     scheduler.runInGroup(flush, onComplete);
                 } else {
@@ -94,6 +103,10 @@ final class PartitionFlusher implements FlushScheduler.Client {
                 scheduler.release();
             }
         }
+    }
+
+    private Runnable completionOf(FlushTicket flush) {
+        return () -> onFlushEnded.accept(new PartitionMailboxMessage.FlushCompleted(flush));
     }
 
     /// Records that the flush has finished. It does not cover requests made while it ran.

@@ -3,6 +3,7 @@ package dev.weir.replica.storage;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
+import dev.weir.log.journal.Journal;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.replica.clock.ClockMonitor;
 
@@ -23,6 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /// Opens and manages all data directories of a node. The main directory (`data.dir`) is required.
 /// Each extra directory (`data.extra.dirs`) is opened, fails and recovers independently.
@@ -222,6 +224,11 @@ public final class DataDirectories implements AutoCloseable {
                 .mapToLong(directory -> directory.flushTimes().oldestMs())
                 .max()
                 .orElse(0);
+    }
+
+    /// Returns the sum of one value over the journals of all directories.
+    public long journalTotal(ToLongFunction<Journal.Statistics> value) {
+        return directories.stream().map(DataDirectory::journalStatistics).mapToLong(value).sum();
     }
 
     /// Returns the number of open log files.

@@ -2,6 +2,7 @@
 package dev.weir.replica.storage;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.FlushTicket;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.BootId;
@@ -13,12 +14,15 @@ import dev.weir.log.checkpoint.ShutdownStateMarker;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.disk.ReservedSpaceDisk;
+import dev.weir.log.journal.Journal;
+import dev.weir.log.journal.JournalFile;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.mailbox.PeriodicTask;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
 import dev.weir.replica.FlushScheduler;
+import dev.weir.replica.JournalQueue;
 import dev.weir.replica.clock.ClockMonitor;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
@@ -31,6 +35,8 @@ import org.slf4j.LoggerFactory;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -90,6 +96,8 @@ public final class DataDirectory implements AutoCloseable {
                     DiskFailureMarker.UNVERIFIED_FILE,
                     OffsetCheckpoint.HIGH_WATERMARK_FILE,
                     OffsetCheckpoint.RECOVERY_POINT_FILE,
+                    JournalFile.NAME,
+                    JournalFile.CHECKPOINT_NAME,
                     ExtraDirectoriesFile.FILE,
                     MetadataOriginMarker.FILE,
                     CLOCK_CHECKPOINT_FILE);
@@ -111,6 +119,7 @@ public final class DataDirectory implements AutoCloseable {
     private final AtomicBoolean failed = new AtomicBoolean();
     private final IdleAwarePeriodicTask ticks;
     private final IdleAwarePeriodicTask checkpoints;
+    private final IdleAwarePeriodicTask journalCheckpoints;
 
     /// Whether the last checkpoint run found no partitions. Accessed only by the checkpoint task.
     private boolean isCheckpointed;
@@ -162,7 +171,11 @@ public final class DataDirectory implements AutoCloseable {
                                 threads.flushes(),
                                 config.flushThreads(),
                                 flushTimes::run,
-                                directory::groupFlush),
+                                directory::groupFlush,
+                                new JournalQueue(
+                                        threads.flushes(),
+                                        this::flushToJournal,
+                                        JournalQueue.Timer.SYSTEM)),
                         ports.partitions(),
                         this::onLogFailure,
                         committedTruncations::increment,
@@ -199,6 +212,15 @@ public final class DataDirectory implements AutoCloseable {
                         "checkpoints",
                         () -> !isCheckpointed || !partitions.isEmpty(),
                         this::checkpoint);
+        journalCheckpoints =
+                new IdleAwarePeriodicTask(
+                        threads.journal(),
+                        Journal.CHECKPOINT_INTERVAL_MS,
+                        "journal checkpoints",
+                        () ->
+                                directory.failure().isEmpty()
+                                        && directory.journal().needsCheckpoint(),
+                        () -> runGuarded(directory.journal()::checkpoint));
     }
 
     /// The external dependencies of a data directory, which tests can replace.
@@ -224,7 +246,8 @@ public final class DataDirectory implements AutoCloseable {
                             RESERVED_BYTES,
                             SegmentFileNames.LOG,
                             SegmentFileNames.PREALLOCATED,
-                            SegmentFileNames.CLEANED),
+                            SegmentFileNames.CLEANED,
+                            JournalFile.NAME),
                     BootId.ofThisMachine(),
                     Clocks.SYSTEM,
                     incarnation,
@@ -435,6 +458,11 @@ public final class DataDirectory implements AutoCloseable {
         return flushTimes;
     }
 
+    /// Returns the totals and the usage of the journal.
+    public Journal.Statistics journalStatistics() {
+        return directory.journal().statistics();
+    }
+
     /// Returns the number of open log files.
     public int openFiles() {
         return directory.openFiles();
@@ -523,6 +551,13 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    private List<FlushTicket> flushToJournal(List<FlushTicket> tickets) {
+        var refused = new ArrayList<FlushTicket>();
+        flushTimes.run(() -> refused.addAll(directory.journalFlush(tickets)));
+        journalCheckpoints.wake();
+        return refused;
+    }
+
     private void onPartitionOpened() {
         ticks.wake();
         checkpoints.wake();
@@ -550,6 +585,7 @@ public final class DataDirectory implements AutoCloseable {
     public void close() {
         ticks.stop();
         checkpoints.stop();
+        journalCheckpoints.stop();
         scrubber.close();
         threads.stopTimers();
         partitions.repairs().close();

@@ -23,13 +23,14 @@ import java.util.concurrent.TimeUnit;
 ///   at most once
 /// @param readers runs reads that may block on the disk; rejects tasks when [#MAX_COLD_READS] are
 ///   queued
-/// @param flushes has one thread per concurrent flush, plus one for each mailbox turn that may
-///   follow a flush
+/// @param flushes has one thread per concurrent flush and one for the journal, plus one for each
+///   mailbox turn that may follow a flush
 /// @param recovery opens, closes and removes partitions; the queue is bounded by their number
 /// @param background preallocates space, and unmaps and deletes files
 /// @param cleaner compacts logs
 /// @param timer delivers ticks; must not block on the disk
 /// @param checkpoints writes checkpoints; may block on the disk
+/// @param journal flushes the segments whose batches are in the journal
 record StorageExecutors(
         ExecutorService workers,
         ExecutorService readers,
@@ -38,7 +39,8 @@ record StorageExecutors(
         ExecutorService background,
         ExecutorService cleaner,
         ScheduledExecutorService timer,
-        ScheduledExecutorService checkpoints) {
+        ScheduledExecutorService checkpoints,
+        ScheduledExecutorService journal) {
 
     /// The maximum number of disk reads that may be queued for a reader thread.
     static final int MAX_COLD_READS = 1_024;
@@ -70,12 +72,13 @@ record StorageExecutors(
                         TimeUnit.SECONDS,
                         new ArrayBlockingQueue<>(MAX_COLD_READS),
                         new NamedThreadFactory("reader")),
-                fixed("flush", config.flushThreads() + config.workerThreads(), DISCARD),
+                fixed("flush", config.flushThreads() + 1 + config.workerThreads(), DISCARD),
                 elasticPool("recovery", config.recoveryThreads()),
                 Executors.newSingleThreadExecutor(new NamedThreadFactory("space")),
                 elasticPool("cleaner", 1),
                 Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("tick")),
-                Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("checkpoint")));
+                Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("checkpoint")),
+                Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("journal")));
     }
 
     /// The queue is unbounded, so `afterStop` only sees tasks that arrive after [#stop].
@@ -103,6 +106,8 @@ record StorageExecutors(
         awaitTermination("ticks", timer);
         checkpoints.shutdown();
         awaitTermination("checkpoints", checkpoints);
+        journal.shutdown();
+        awaitTermination("journal checkpoints", journal);
     }
 
     /// Shuts down the remaining pools and waits for their submitted tasks.

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica;
+
+import dev.weir.log.FlushTicket;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.UnaryOperator;
+
+/// Collects the small flushes of a data directory, and passes them to its journal in groups. One
+/// write runs at a time, and the next one takes all flushes that have arrived meanwhile.
+///
+/// While logs compete for the journal, its writes are also spaced, because a volume's IOPS are
+/// limited however fast each write is. A log that flushes alone never waits.
+///
+/// Thread-safe. The queue is bounded because each log is in it at most once.
+public final class JournalQueue {
+    /// The shortest time between the starts of two writes while logs compete.
+    static final long MIN_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(2);
+
+    /// Measures and lets pass the time between writes.
+    public interface Timer {
+        /// Uses the system's clock.
+        Timer SYSTEM =
+                new Timer() {
+                    @Override
+                    public long nowNs() {
+                        return System.nanoTime();
+                    }
+
+                    @Override
+                    public void sleep(long durationNs) {
+                        LockSupport.parkNanos(durationNs);
+                    }
+                };
+
+        /// Never waits, for tests that run all tasks on one thread.
+        Timer NONE =
+                new Timer() {
+                    @Override
+                    public long nowNs() {
+                        return 0;
+                    }
+
+                    @Override
+                    public void sleep(long durationNs) {}
+                };
+
+        /// Returns the monotonic time.
+        long nowNs();
+
+        /// Blocks for about this long; returns at once unless the duration is positive.
+        void sleep(long durationNs);
+    }
+
+    private record QueuedFlush(FlushTicket ticket, Runnable onComplete, Runnable onRefused) {}
+
+    private final Executor executor;
+    private final UnaryOperator<List<FlushTicket>> journal;
+    private final Timer timer;
+
+    // Guarded by this.
+    private List<QueuedFlush> queue = new ArrayList<>();
+    private boolean isWriting;
+
+    // Used only by the thread that is writing.
+    private long lastStartNs;
+    private boolean isContended;
+
+    /// @param executor runs the writes; its threads must never be interrupted
+    /// @param journal runs flushes together, and returns those that it has refused
+    public JournalQueue(Executor executor, UnaryOperator<List<FlushTicket>> journal, Timer timer) {
+        this.executor = executor;
+        this.journal = journal;
+        this.timer = timer;
+    }
+
+    /// Adds a flush to the next write. One of the callbacks then runs on a thread of the executor.
+    ///
+    /// @param onComplete runs once the flush is durable
+    /// @param onRefused runs if the flush has not run
+    void add(FlushTicket ticket, Runnable onComplete, Runnable onRefused) {
+        synchronized (this) {
+            queue.add(new QueuedFlush(ticket, onComplete, onRefused));
+            if (isWriting) {
+                return;
+            }
+            isWriting = true;
+        }
+        executor.execute(this::write);
+    }
+
+    private void write() {
+        if (isContended) {
+            timer.sleep(lastStartNs + MIN_INTERVAL_NS - timer.nowNs());
+        }
+        lastStartNs = timer.nowNs();
+        var group = takeGroup();
+        var tickets = group.stream().map(QueuedFlush::ticket).toList();
+        var refused = tickets;
+        try {
+            refused = journal.apply(tickets);
+        } finally {
+            // The callbacks process the logs' next events, so another thread continues.
+            if (continuesAfter(group.size())) {
+                executor.execute(this::write);
+            }
+            var notRun = Set.copyOf(refused);
+            group.forEach(
+                    each ->
+                            (notRun.contains(each.ticket()) ? each.onRefused() : each.onComplete())
+                                    .run());
+        }
+    }
+
+    private synchronized List<QueuedFlush> takeGroup() {
+        var group = queue;
+        queue = new ArrayList<>();
+        return group;
+    }
+
+    private synchronized boolean continuesAfter(int groupSize) {
+        isWriting = !queue.isEmpty();
+        isContended = groupSize > 1 || isWriting;
+        return isWriting;
+    }
+}

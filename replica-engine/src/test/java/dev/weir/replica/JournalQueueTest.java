@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.log.FlushTicket;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Tests how small flushes are grouped, spaced, and handled if the journal refuses them.
+class JournalQueueTest {
+    private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
+    private final List<String> events = new ArrayList<>();
+    private final ManualTimer timer = new ManualTimer();
+    private final FlushScheduler scheduler =
+            new FlushScheduler(tasks::add, 1, new JournalQueue(tasks::add, this::write, timer));
+    private boolean isFull;
+
+    private static final class ManualTimer implements JournalQueue.Timer {
+        private long nowNs;
+
+        @Override
+        public long nowNs() {
+            return nowNs;
+        }
+
+        @Override
+        public void sleep(long durationNs) {
+            nowNs += Math.max(0, durationNs);
+        }
+    }
+
+    private final class Flush implements FlushTicket {
+        private final String name;
+
+        Flush(String name) {
+            this.name = name;
+        }
+
+        @Override
+        public void run() {
+            events.add("direct " + name);
+        }
+
+        @Override
+        public long endOffset() {
+            return 1;
+        }
+
+        @Override
+        public boolean canGroupFlush() {
+            return false;
+        }
+    }
+
+    private List<FlushTicket> write(List<FlushTicket> group) {
+        events.add("write of " + group.size());
+        return isFull ? group : List.of();
+    }
+
+    private void flush(String... names) {
+        for (var name : names) {
+            scheduler.runInJournal(new Flush(name), () -> events.add("done " + name));
+        }
+        runTasks();
+    }
+
+    private void runTasks() {
+        while (!tasks.isEmpty()) {
+            tasks.remove().run();
+        }
+    }
+
+    @Test
+    void flushesThatWaitTogetherShareAWrite() {
+        flush("a", "b");
+
+        assertThat(events).containsExactly("write of 2", "done a", "done b");
+    }
+
+    @Test
+    void writesAreSpacedOnlyWhileLogsCompete() {
+        flush("a");
+        flush("b");
+        flush("a", "b");
+        assertThat(timer.nowNs).isZero();
+
+        flush("a");
+        assertThat(timer.nowNs).isEqualTo(JournalQueue.MIN_INTERVAL_NS);
+        flush("a");
+        assertThat(timer.nowNs).isEqualTo(JournalQueue.MIN_INTERVAL_NS);
+    }
+
+    @Test
+    void refusedFlushWaitsForASlot() {
+        isFull = true;
+        assertThat(scheduler.request(() -> {})).isTrue();
+
+        flush("a");
+        assertThat(events).containsExactly("write of 1");
+        scheduler.release();
+        runTasks();
+
+        assertThat(events).containsExactly("write of 1", "direct a", "done a");
+    }
+}
