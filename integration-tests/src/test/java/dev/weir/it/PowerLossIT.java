@@ -28,7 +28,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /// Repeatedly cuts the power of one, two or all three nodes while clients write, and checks that no
-/// acknowledged record is lost. `-Dweir.it.cuts=200` increases the number of power losses.
+/// acknowledged record is lost. `-Dweir.it.cuts=200` increases the number of power losses, and
+/// `-Dweir.it.partitions=100` that of the partitions.
 @Tag("faults")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class PowerLossIT {
@@ -38,7 +39,7 @@ class PowerLossIT {
     /// The number of power losses after which the topic is verified and a new one is created.
     private static final int POWER_LOSSES_PER_TOPIC = 10;
 
-    private static final int PARTITIONS = 3;
+    private static final int PARTITIONS = Integer.getInteger("weir.it.partitions", 3);
     private static final int RECORDS_BEFORE = 100;
     private static final long MAX_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(300);
 

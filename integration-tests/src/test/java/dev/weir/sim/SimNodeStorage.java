@@ -18,7 +18,6 @@ import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
-import dev.weir.replica.FlushScheduler;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaControllerChannel;
@@ -105,7 +104,13 @@ final class SimNodeStorage implements PartitionRegistry {
         var engine = simulation.engine();
         var disk = node.disk();
         var nonces = engine.random.split();
-        directory = LogDirectory.open(disk, PATH, DIRECTORY, Runnable::run, nonces::nextLong);
+        directory =
+                LogDirectory.open(
+                        disk,
+                        PATH,
+                        SimJournal.configure(DIRECTORY, engine),
+                        Runnable::run,
+                        nonces::nextLong);
         isUnproven = directory.isUnverified();
         marker =
                 new ShutdownStateMarker(
@@ -133,8 +138,8 @@ final class SimNodeStorage implements PartitionRegistry {
                                 delayedExecutor("truncate", 10),
                                 new CompactionScheduler(delayedExecutor("compaction", 50)),
                                 delayedExecutor("retry", 500)),
-                        new FlushScheduler(
-                                delayedExecutor("flush", simulation.plan().flushMs()), 2),
+                        SimJournal.newScheduler(
+                                directory, delayedExecutor("flush", simulation.plan().flushMs())),
                         new PartitionDependencies(links, requests),
                         this::onLogFailure,
                         () -> {},
@@ -176,6 +181,13 @@ final class SimNodeStorage implements PartitionRegistry {
         var engine = simulation.engine();
         engine.scheduleOn(node, 40 + engine.nextInt(60), "tick", this::tick);
         open.values().forEach(LocalPartition::tick);
+        if (!isFailed) {
+            try {
+                directory.journal().checkpoint();
+            } catch (LogException e) {
+                onLogFailure(e);
+            }
+        }
     }
 
     private void applyRetention() {
@@ -252,6 +264,9 @@ final class SimNodeStorage implements PartitionRegistry {
     }
 
     void markClean() {
+        if (!isFailed) {
+            directory.journal().remove();
+        }
         checkpoint();
         checkpointHighWatermarks();
         marker.markClean(node.incarnation());

@@ -16,7 +16,6 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
-import dev.weir.replica.FlushScheduler;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.PartitionAssignment;
@@ -66,7 +65,11 @@ final class SimTransactionStorage {
         var path = SimNodeStorage.PATH;
         directory =
                 LogDirectory.open(
-                        disk, path, DIRECTORY, Runnable::run, engine.random.split()::nextLong);
+                        disk,
+                        path,
+                        SimJournal.configure(DIRECTORY, engine),
+                        Runnable::run,
+                        engine.random.split()::nextLong);
         highWatermarkFile = OffsetCheckpoint.highWatermarks(directory.disk(), path);
         highWatermarks = new TreeMap<>(highWatermarkFile.read().orEmpty());
 
@@ -79,7 +82,8 @@ final class SimTransactionStorage {
                                 delayed("truncate", 30),
                                 new CompactionScheduler(delayed("compaction", 50)),
                                 delayed("retry", 500)),
-                        new FlushScheduler(delayed("flush", simulation.plan().flushMs()), 2),
+                        SimJournal.newScheduler(
+                                directory, delayed("flush", simulation.plan().flushMs())),
                         node.links().dependencies(),
                         failure -> simulation.checker().onUnexpectedException(node, failure),
                         () ->
@@ -112,6 +116,7 @@ final class SimTransactionStorage {
 
     private void tick() {
         open.values().forEach(LocalPartition::tick);
+        directory.journal().checkpoint();
     }
 
     private void clean() {

@@ -20,7 +20,9 @@ enum SimulationScenario {
     VOTERS,
 
     /// Transactions on real coordinators, partitions and logs: [TransactionSimulation].
-    TRANSACTIONS;
+    TRANSACTIONS,
+    /// The logs of one data directory and their journal: [JournalSimulation].
+    JOURNAL;
 
     /// Runs a seed to its end or to the first invariant violation.
     SimulationResult run(long seed, boolean isTracing) {
@@ -32,6 +34,7 @@ enum SimulationScenario {
             case SEARCHES -> LeaderSearchSimulation.run(seed, isTracing);
             case VOTERS -> VoterSimulation.run(seed, isTracing);
             case TRANSACTIONS -> TransactionSimulation.run(seed, isTracing);
+            case JOURNAL -> JournalSimulation.run(seed, isTracing);
         };
     }
 
@@ -45,6 +48,7 @@ enum SimulationScenario {
             case SEARCHES -> new LeaderSearchCounters();
             case VOTERS -> new VoterCounters();
             case TRANSACTIONS -> new TransactionCounters();
+            case JOURNAL -> new JournalCounters();
         };
     }
 
@@ -52,7 +56,7 @@ enum SimulationScenario {
     String command(long seed) {
         return switch (this) {
             case CLUSTER -> "./weir-sim " + seed;
-            case GROUPS, CLASSIC, FORWARDING, SEARCHES, VOTERS, TRANSACTIONS ->
+            case GROUPS, CLASSIC, FORWARDING, SEARCHES, VOTERS, TRANSACTIONS, JOURNAL ->
                     "./weir-sim " + argument() + " " + seed;
         };
     }

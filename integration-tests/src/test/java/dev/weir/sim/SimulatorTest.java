@@ -64,6 +64,12 @@ class SimulatorTest {
         assertInvariantsHold(SimulationScenario.TRANSACTIONS, 20);
     }
 
+    @Test
+    @Timeout(value = 1, unit = TimeUnit.HOURS)
+    void journalLosesNothingInEverySeed() {
+        assertInvariantsHold(SimulationScenario.JOURNAL, 100);
+    }
+
     /// In seed 2034, a voter whose history was discarded had recovered in a later term than the
     /// kept history reaches. In the other seeds, a stale voter in a quorum of five relied on a
     /// restored voter that had not yet been found stale.

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.log.LogDirectory;
+import dev.weir.log.LogDirectoryConfig;
+import dev.weir.log.journal.JournalConfig;
+import dev.weir.replica.FlushScheduler;
+import dev.weir.replica.JournalQueue;
+
+import java.util.concurrent.Executor;
+
+/// Gives the data directories of simulated nodes a journal, which is small enough to fill up.
+final class SimJournal {
+    private static final JournalConfig CONFIG = new JournalConfig(512, 4 << 10, 8);
+
+    private SimJournal() {}
+
+    /// Adds the journal in every second seed. The others stand for loads with large batches.
+    static LogDirectoryConfig configure(LogDirectoryConfig directory, SimulationEngine engine) {
+        return isEnabled(engine) ? directory.withJournal(CONFIG) : directory;
+    }
+
+    private static boolean isEnabled(SimulationEngine engine) {
+        return engine.independentRandom(41).nextBoolean();
+    }
+
+    static FlushScheduler newScheduler(LogDirectory directory, Executor flushes) {
+        return new FlushScheduler(
+                flushes,
+                2,
+                new JournalQueue(flushes, directory::journalFlush, JournalQueue.Timer.NONE));
+    }
+}
