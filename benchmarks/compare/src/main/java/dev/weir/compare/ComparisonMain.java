@@ -18,6 +18,7 @@ import picocli.CommandLine.Command;
                     + " consumed."
         },
         subcommands = {
+            EverydayScenario.class,
             ProduceScenario.class,
             ConsumeScenario.class,
             LatencyScenario.class,

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.compare.load;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import org.HdrHistogram.ConcurrentHistogram;
+import org.HdrHistogram.Histogram;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.serialization.ByteBufferDeserializer;
+
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+
+/// Runs an [EverydayLoad] with Kafka's clients. It runs in the harness's own process, so that the
+/// clients are compiled once and not in competition with the nodes during every run.
+///
+/// Latency lasts from the time at which a record is due until a consumer has it. Not thread-safe.
+public final class KafkaEverydayLoadGenerator implements AutoCloseable {
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+    private static final long RECEIVE_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(2);
+
+    /// Records that are due within this time are sent together, to limit the sender's wake-ups.
+    private static final long PACING_NS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    private static final int KEYS = 1_000_000;
+
+    /// The source of all values: JSON, which compresses as application data does.
+    private static final byte[] TEXT = jsonText();
+
+    private final String topic;
+    private final EverydayLoad load;
+    private final List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
+    private final List<CompletableFuture<Void>> consumers = new ArrayList<>();
+    private final SplittableRandom random = new SplittableRandom(1);
+    private final Histogram latencyMicros =
+            new ConcurrentHistogram(TimeUnit.MINUTES.toMicros(10), 3);
+    private final AtomicLong received = new AtomicLong();
+    private volatile long measuredFromNs = System.nanoTime() + TimeUnit.DAYS.toNanos(1);
+    private volatile boolean isStopping;
+    private long sent;
+
+    /// Connects the clients to a new topic, and waits until every group has read from every
+    /// partition.
+    public KafkaEverydayLoadGenerator(String bootstrap, String topic, EverydayLoad load) {
+        this.topic = topic;
+        this.load = load;
+        Map<String, Object> config =
+                Map.of(
+                        ProducerConfig.BOOTSTRAP_SERVERS_CONFIG,
+                        bootstrap,
+                        ProducerConfig.COMPRESSION_TYPE_CONFIG,
+                        load.compression());
+        for (int i = 0; i < load.producers(); i++) {
+            producers.add(
+                    new KafkaProducer<>(
+                            config, new ByteArraySerializer(), new ByteArraySerializer()));
+            producers.getLast().partitionsFor(topic);
+        }
+        for (; sent < load.partitions(); sent++) {
+            producers
+                    .getFirst()
+                    .send(new ProducerRecord<>(topic, (int) sent, null, value(System.nanoTime())));
+        }
+        for (int i = 0; i < load.groups(); i++) {
+            var group = topic + "-" + i;
+            consumers.add(
+                    CompletableFuture.runAsync(
+                            () -> consume(bootstrap, group), Thread.ofPlatform().daemon()::start));
+        }
+        awaitReceived();
+    }
+
+    /// Produces without measuring latency. The consumers may be behind afterwards.
+    public void warmUp(Duration duration) {
+        produce(duration);
+    }
+
+    /// Produces, and returns the number of records that each group has received meanwhile.
+    public long measure(Duration duration) {
+        long before = received.get();
+        measuredFromNs = System.nanoTime();
+        produce(duration);
+        return (received.get() - before) / load.groups();
+    }
+
+    /// Waits until every group has received every record.
+    ///
+    /// @throws IllegalStateException if that takes two minutes, because a record is lost or failed
+    public void awaitReceived() {
+        long deadlineNs = System.nanoTime() + RECEIVE_TIMEOUT_NS;
+        while (received.get() < sent * load.groups()) {
+            consumers.forEach(consumer -> consumer.getNow(null));
+            if (System.nanoTime() - deadlineNs > 0) {
+                throw new IllegalStateException(
+                        "only %d of %d records were received"
+                                .formatted(received.get(), sent * load.groups()));
+            }
+            LockSupport.parkNanos(10 * PACING_NS);
+        }
+    }
+
+    /// Returns a percentile, from 0 to 100, of the measured records that have been received.
+    public double latencyMs(double percentile) {
+        return latencyMicros.getValueAtPercentile(percentile) / 1e3;
+    }
+
+    private void produce(Duration duration) {
+        long startNs = System.nanoTime();
+        long count = 0;
+        for (long nowNs = startNs;
+                nowNs - startNs < duration.toNanos();
+                nowNs = System.nanoTime()) {
+            long dueNs =
+                    load.recordsPerSecond() == EverydayLoad.UNLIMITED
+                            ? nowNs
+                            : startNs + TimeUnit.SECONDS.toNanos(count) / load.recordsPerSecond();
+            if (dueNs - nowNs > 0) {
+                LockSupport.parkNanos(Math.max(dueNs - nowNs, PACING_NS));
+            } else {
+                var key = ("customer-" + random.nextInt(KEYS)).getBytes(US_ASCII);
+                producers
+                        .get((int) (count++ % producers.size()))
+                        .send(new ProducerRecord<>(topic, key, value(dueNs)));
+            }
+        }
+        sent += count;
+    }
+
+    private byte[] value(long dueNs) {
+        int from = random.nextInt(TEXT.length - load.recordBytes());
+        return ByteBuffer.wrap(Arrays.copyOfRange(TEXT, from, from + load.recordBytes()))
+                .putLong(dueNs)
+                .array();
+    }
+
+    private void consume(String bootstrap, String group) {
+        Map<String, Object> config =
+                Map.of(
+                        ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG,
+                        bootstrap,
+                        ConsumerConfig.GROUP_ID_CONFIG,
+                        group,
+                        ConsumerConfig.AUTO_OFFSET_RESET_CONFIG,
+                        "earliest",
+                        ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
+                        !load.commitsAfterEachPoll());
+        try (var consumer =
+                new KafkaConsumer<>(
+                        config, new ByteBufferDeserializer(), new ByteBufferDeserializer())) {
+            consumer.subscribe(List.of(topic));
+            while (!isStopping) {
+                var records = consumer.poll(POLL_TIMEOUT);
+                long nowNs = System.nanoTime();
+                for (var record : records) {
+                    long dueNs = record.value().getLong(record.value().position());
+                    if (dueNs - measuredFromNs >= 0) {
+                        latencyMicros.recordValue(TimeUnit.NANOSECONDS.toMicros(nowNs - dueNs));
+                    }
+                }
+                received.addAndGet(records.count());
+                if (load.commitsAfterEachPoll() && !records.isEmpty()) {
+                    consumer.commitSync();
+                }
+            }
+        }
+    }
+
+    private static byte[] jsonText() {
+        var random = new SplittableRandom(2);
+        var text = new StringBuilder();
+        while (text.length() < 4_000_000) {
+            text.append(
+                    "{\"order\":%d,\"sku\":\"A-%x\",\"state\":\"paid\",\"cents\":%d}"
+                            .formatted(
+                                    random.nextInt(1 << 24),
+                                    random.nextInt(4_096),
+                                    random.nextInt(9_999)));
+        }
+        return text.toString().getBytes(US_ASCII);
+    }
+
+    @Override
+    public void close() {
+        producers.forEach(KafkaProducer::close);
+        isStopping = true;
+        consumers.forEach(CompletableFuture::join);
+    }
+}
