@@ -40,6 +40,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
@@ -123,12 +124,6 @@ public final class LogDirectory implements AutoCloseable {
                         config.journal(),
                         Math.ceilDiv(config.maxOpenFiles(), 2),
                         nonces);
-        try {
-            replayJournal();
-        } catch (RuntimeException e) {
-            directoryLock.close();
-            throw e;
-        }
     }
 
     /// Locks and opens a directory that [LogDirectoryIdentity#writeTo] has formatted, and replays
@@ -157,8 +152,8 @@ public final class LogDirectory implements AutoCloseable {
             LogDirectoryConfig config,
             Executor background,
             LongSupplier nonces) {
-        // Write a failure marker only once the directory is open. An earlier failure cannot have
-        // lost data.
+        // Write a failure marker only from the replay on. An earlier failure cannot have lost
+        // data.
         var opened = new AtomicBoolean();
         var failStop =
                 new FailStopDisk(
@@ -182,6 +177,12 @@ public final class LogDirectory implements AutoCloseable {
                                         failure.getMessage()));
         var directory = new LogDirectory(failStop, path, config, background, nonces);
         opened.set(true);
+        try {
+            directory.replayJournal();
+        } catch (RuntimeException e) {
+            directory.directoryLock.close();
+            throw e;
+        }
         directory.deleteLeftoverDirectories();
         return directory;
     }
@@ -224,15 +225,14 @@ public final class LogDirectory implements AutoCloseable {
                     }
                 };
         var isReported = new AtomicBoolean();
-        JournalReplay.run(
-                disk,
-                path,
-                logs,
+        Consumer<String> onLoss =
                 reason -> {
                     if (!isReported.getAndSet(true)) {
                         onJournalLoss(reason);
                     }
-                });
+                };
+        // Until the directory is open, nothing in it can be deleted to free space.
+        disk.runWithReservedSpace(() -> JournalReplay.run(disk, path, logs, onLoss));
     }
 
     private void onJournalLoss(String reason) {

@@ -583,6 +583,8 @@ final class SegmentedLog {
     void removeFirstSegment() {
         var first = segments.all().getFirst();
         try {
+            // A crash can undo the removal, and the journal frees the frames of a removed segment.
+            first.flushJournaled();
             first.runExclusively(
                     () -> {
                         var renamed = files.renameExpired(first.baseOffset());

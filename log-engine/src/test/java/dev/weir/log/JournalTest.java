@@ -8,12 +8,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.CheckpointFile;
+import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.disk.ReservedSpaceDisk;
 import dev.weir.log.inspection.InspectionVisitor;
 import dev.weir.log.inspection.LogInspector;
 import dev.weir.log.journal.JournalConfig;
 import dev.weir.log.journal.JournalFile;
 import dev.weir.log.sim.CrashPolicy;
+import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
 
@@ -23,6 +26,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /// Tests the cost, the limits and the faults of the journal. Its simulation and [CrashPointTest]
@@ -262,6 +266,125 @@ class JournalTest {
 
         assertThat(recovered.isUnverified()).isTrue();
         assertThat(open(recovered, 0).logEndOffset()).isOne();
+    }
+
+    @Test
+    void emptyJournalFileIsReportedAsALoss() {
+        startWithFrames(3);
+        var crashed = afterPowerLoss();
+        try (var file = crashed.open(JOURNAL)) {
+            file.trimTo(0);
+        }
+
+        assertThat(reopen(crashed).isUnverified()).isTrue();
+    }
+
+    @Test
+    void replayMayUseTheReservedSpaceButLaterAppendsMayNot() {
+        startWithFrames(3);
+        var crashed = afterPowerLoss();
+        crashed.limitTo(1 << 20);
+
+        var log =
+                open(
+                        fixture.on(new ReservedSpaceDisk(crashed, 1 << 20, ".log"))
+                                .open(CONFIG, Runnable::run),
+                        0);
+
+        assertThat(log.logEndOffset()).isEqualTo(4);
+        assertThatThrownBy(() -> log.append(LogFixture.batch("value", 1), 0, 0))
+                .isInstanceOf(LogException.DiskFullException.class);
+    }
+
+    @Test
+    void replayRestoresMoreSegmentsThanItMayHaveOpen() {
+        start(CONFIG.withMaxOpenFiles(1_000), 150);
+        assertThat(appendAndFlush(logs)).isZero();
+        var crashed = afterPowerLoss();
+
+        fixture.on(crashed).open(CONFIG.withMaxOpenFiles(20), Runnable::run);
+
+        assertThat(crashed.openFiles()).isLessThanOrEqualTo(20);
+        var recovered = reopen(crashed.crashed(CrashPolicy.none()));
+        assertThat(recovered.isUnverified()).isFalse();
+        assertThat(IntStream.range(0, 150).mapToObj(index -> open(recovered, index).logEndOffset()))
+                .containsOnly(2L);
+    }
+
+    @Test
+    void shutdownKeepsTheJournalIfASegmentCannotBeFlushed() {
+        startWithFrames(3);
+        disk.inject(failFlushesOf(segment()));
+
+        assertThatThrownBy(directory::close).isInstanceOf(LogException.DiskFailedException.class);
+
+        var crashed = afterPowerLoss();
+        assertThat(crashed.exists(JOURNAL)).isTrue();
+        crashed.delete(PATH.resolve(DiskFailureMarker.FILE));
+        assertThat(open(reopen(crashed), 0).logEndOffset()).isEqualTo(4);
+    }
+
+    @Test
+    void failedFlushDuringAReplayMarksTheDirectory() {
+        startWithFrames(3);
+        var segment = segment();
+        var crashed = afterPowerLoss();
+        crashed.inject(failFlushesOf(segment));
+
+        assertThatThrownBy(() -> reopen(crashed))
+                .isInstanceOf(LogException.DiskFailedException.class);
+
+        assertThatThrownBy(() -> reopen(crashed))
+                .isInstanceOf(LogException.PreviousFailureException.class);
+    }
+
+    private static Function<DiskOperation, DiskFault> failFlushesOf(Path file) {
+        return operation ->
+                operation.kind() == DiskOperation.Kind.FLUSH && operation.path().equals(file)
+                        ? new DiskFault.IoError()
+                        : new DiskFault.None();
+    }
+
+    @Test
+    void journalIsReplayedAfterAnOlderIdentityFileIsRestored() {
+        startWithFrames(3);
+        var crashed = afterPowerLoss();
+        LogDirectoryIdentity.clearJournal(crashed, PATH);
+
+        assertThat(open(reopen(crashed), 0).logEndOffset()).isEqualTo(4);
+    }
+
+    @Test
+    void removalOfAJournaledSegmentIsNoLossInAnyCrash() {
+        startWithFrames(1);
+        var log = logs.getFirst();
+        var segment = segment();
+        log.advanceLogStart(log.logEndOffset());
+        var checkpoint = log.beginLogStartCheckpoint().orElseThrow();
+        checkpoint.run();
+        log.complete(checkpoint);
+        var crashes = new ArrayList<SimulatedDisk>();
+        disk.observe(_ -> crashes.add(afterPowerLoss()));
+
+        log.deleteExpiredSegments();
+
+        assertThat(log.segments()).isEmpty();
+        assertThat(crashes).anyMatch(crashed -> crashed.exists(segment));
+        assertThat(crashes).noneMatch(crashed -> reopen(crashed).isUnverified());
+        var withoutSidecar = afterPowerLoss();
+        withoutSidecar.delete(Path.of(segment.toString().replace(".log", ".sidecar")));
+        assertThat(reopen(withoutSidecar).isUnverified()).isFalse();
+    }
+
+    @Test
+    void idleLogDoesNotKeepTheJournalFull() {
+        start(CONFIG, 2);
+        appendAndFlush(logs);
+
+        for (int round = 0; round < 3 * 16 * CHUNK_BYTES / BLOCK_BYTES; round++) {
+            assertThat(appendAndFlush(logs.subList(1, 2))).as("round %d", round).isZero();
+            directory.journal().checkpoint();
+        }
     }
 
     @Test

@@ -77,6 +77,12 @@ public interface Disk {
     /// Returns the number of bytes that can still be allocated in this directory's file system.
     long usableBytes(Path directory);
 
+    /// Runs a task whose writes may use the space that a [ReservedSpaceDisk] keeps free. No other
+    /// thread may use this disk meanwhile.
+    default void runWithReservedSpace(Runnable task) {
+        task.run();
+    }
+
     /// Opens a handle to the directory's file system, for flushing many files with one call.
     ///
     /// @return empty if that is not supported, or would not report every error

@@ -115,6 +115,11 @@ public final class FailStopDisk implements Disk {
     }
 
     @Override
+    public void runWithReservedSpace(Runnable task) {
+        disk.runWithReservedSpace(task);
+    }
+
+    @Override
     public long usableBytes(Path directory) {
         return recordFailure(() -> disk.usableBytes(directory));
     }

@@ -63,6 +63,11 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
+    public void runWithReservedSpace(Runnable task) {
+        disk.runWithReservedSpace(task);
+    }
+
+    @Override
     public long usableBytes(Path directory) {
         return disk.usableBytes(directory);
     }

@@ -28,6 +28,8 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
     /// The growth that is allowed before the next check. Guarded by this.
     private long allowanceBytes;
 
+    private volatile boolean isReserveUsable;
+
     /// @param disk the underlying disk
     /// @param reservedBytes the free space to keep for other files
     /// @param suffixes the name suffixes of the files that must not use the reserve. The name at
@@ -58,7 +60,20 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
         return Math.max(0, disk.usableBytes(directory) - reservedBytes);
     }
 
+    @Override
+    public void runWithReservedSpace(Runnable task) {
+        isReserveUsable = true;
+        try {
+            task.run();
+        } finally {
+            isReserveUsable = false;
+        }
+    }
+
     private synchronized void checkGrowth(Path file, long growthBytes) {
+        if (isReserveUsable) {
+            return;
+        }
         if (growthBytes > allowanceBytes) {
             var parent = file.getParent();
             var freeBytes = disk.usableBytes(parent == null ? file : parent);

@@ -50,9 +50,9 @@ public final class Journal {
     private volatile @Nullable JournalFile file;
 
     /// The content of the checkpoint file.
-    private volatile JournalCheckpoint stored = JournalCheckpoint.EMPTY;
+    private volatile JournalCheckpoint durableCheckpoint = JournalCheckpoint.EMPTY;
 
-    /// Whether an entry has been refused for lack of a free chunk since [#stored] was written.
+    /// Whether an entry has been refused for lack of space since [#durableCheckpoint] was written.
     private volatile boolean isFull;
 
     // Guarded by writeLock.
@@ -65,7 +65,7 @@ public final class Journal {
     private final ReentrantLock checkpointLock = new ReentrantLock();
     private final SegmentFlushPolicy policy;
     private int roundsSinceFileWrite;
-    private long storedWrittenBytes;
+    private long checkpointWrittenBytes;
 
     /// Totals since the directory was opened, and the current usage.
     ///
@@ -151,11 +151,12 @@ public final class Journal {
         try {
             var current = file;
             if (current == null) {
+                // The ID is never 0, so that a block of zeros is not a frame.
                 current = JournalFile.create(disk, directory, nonces.getAsLong() | 1, config);
                 file = current;
             }
             if (current.remainingBytes() >= JournalFrame.HEADER_BYTES + sizeOf(entry)
-                    || current.advanceToFreeChunk(stored.startSequence())) {
+                    || current.advanceToFreeChunk(durableCheckpoint.startSequence())) {
                 return current;
             }
         } catch (LogException e) {
@@ -186,8 +187,11 @@ public final class Journal {
 
     private boolean tryAppend(JournalFile target, ByteBuffer frame, List<SegmentFlush> entries) {
         try {
-            contents.onFrame(entries, target.append(frame, contents.nextSequence()));
-            return true;
+            int bytes = target.append(frame, contents.nextSequence());
+            if (bytes > 0) {
+                contents.onFrame(entries, bytes);
+            }
+            return bytes > 0;
         } catch (LogException e) {
             // The frame may be complete on disk, so its sequence number cannot be used again.
             isWritable = false;
@@ -201,7 +205,7 @@ public final class Journal {
 
     /// Returns whether [#checkpoint] has anything to do, now or later.
     public boolean needsCheckpoint() {
-        return stored.startSequence() < contents.nextSequence();
+        return durableCheckpoint.startSequence() < contents.nextSequence();
     }
 
     /// Flushes some of the journaled segments, and frees the frames that are no longer needed. Call
@@ -216,12 +220,13 @@ public final class Journal {
                 return;
             }
             policy.beginRound(contents);
-            while (policy.takeFlush(contents) || (isFull && isOldestFrameStored())) {
+            while (policy.takeFlush(contents) || (isFull && isOldestFrameAtCheckpoint())) {
                 flushOldestSegment();
             }
             if (++roundsSinceFileWrite >= ROUNDS_PER_FILE_WRITE
                     || isFull
-                    || contents.writtenBytes() - storedWrittenBytes > config.capacityBytes() / 8) {
+                    || contents.writtenBytes() - checkpointWrittenBytes
+                            > config.capacityBytes() / 8) {
                 storeNeededFrames(current);
             }
         } catch (LogException.DiskFullException | LogException.ResourcesExhaustedException e) {
@@ -232,9 +237,9 @@ public final class Journal {
     }
 
     /// Returns whether writing the checkpoint file would free no frame.
-    private boolean isOldestFrameStored() {
+    private boolean isOldestFrameAtCheckpoint() {
         return contents.oldest()
-                .filter(oldest -> oldest.firstSequence() <= stored.startSequence())
+                .filter(oldest -> oldest.firstSequence() <= durableCheckpoint.startSequence())
                 .isPresent();
     }
 
@@ -245,12 +250,12 @@ public final class Journal {
 
     private void storeNeededFrames(JournalFile current) {
         roundsSinceFileWrite = 0;
-        storedWrittenBytes = contents.writtenBytes();
+        checkpointWrittenBytes = contents.writtenBytes();
         isFull = false;
         var needed = contents.neededFrames();
-        if (!needed.equals(stored)) {
+        if (!needed.equals(durableCheckpoint)) {
             needed.write(disk, directory, current.id());
-            stored = needed;
+            durableCheckpoint = needed;
         }
     }
 

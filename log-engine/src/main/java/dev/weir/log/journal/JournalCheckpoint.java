@@ -7,6 +7,7 @@ import dev.weir.log.disk.Disk;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// The range of frames that a journal is known to hold, as stored in its checkpoint file.
 ///
@@ -27,6 +28,15 @@ record JournalCheckpoint(long startSequence, long endSequence) {
                         && payload.getLong() == journalId
                 ? Optional.of(new JournalCheckpoint(payload.getLong(), payload.getLong()))
                 : Optional.empty();
+    }
+
+    /// Returns the journal that the file belongs to; empty if it is missing or corrupt.
+    static OptionalLong journalId(Disk disk, Path directory) {
+        return file(disk, directory).read()
+                                instanceof CheckpointFile.ReadOutcome.Present(_, var payload)
+                        && payload.remaining() == PAYLOAD_BYTES
+                ? OptionalLong.of(payload.getLong())
+                : OptionalLong.empty();
     }
 
     /// Replaces the file. Durable on return, as are all other entries of the directory.

@@ -54,6 +54,8 @@ public final class JournalFile {
         var created = new JournalFile(disk.create(directory.resolve(NAME)), id, config);
         try {
             created.grow();
+            // An empty file is then evidence of damage.
+            created.file.flush();
             JournalCheckpoint.EMPTY.write(disk, directory, id);
             LogDirectoryIdentity.recordJournal(disk, directory, id);
             return created;
@@ -116,12 +118,16 @@ public final class JournalFile {
     ///
     /// @param frame space for the header and the entries, up to its position; at most
     ///   [#remainingBytes]
-    /// @return the number of bytes written
+    /// @return the number of bytes written; 0 if the process lacks the resources to write now
     int append(ByteBuffer frame, long sequence) {
         JournalFrame.putHeader(frame, id, sequence);
         int bytes = Math.ceilDiv(frame.position(), config.blockBytes()) * config.blockBytes();
         frame.put(padding, 0, bytes - frame.position());
-        file.write(position, frame.flip());
+        try {
+            file.write(position, frame.flip());
+        } catch (LogException.ResourcesExhaustedException _) {
+            return 0;
+        }
         file.flush();
         lastSequences[(int) (position / config.chunkBytes())] = sequence;
         position += bytes;

@@ -3,6 +3,7 @@ package dev.weir.log.journal;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.segment.SegmentIdentity;
+import dev.weir.record.RecordBatch;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -46,7 +47,18 @@ record JournalFrame(ByteBuffer bytes) {
     record SegmentKey(TopicIdPartition partition, long baseOffset, long nonce) {}
 
     /// Batches that were appended to a segment at `position`.
-    record Entry(SegmentKey segment, int position, ByteBuffer batches) {}
+    record Entry(SegmentKey segment, int position, ByteBuffer batches) {
+        /// Returns the offset after the last batch.
+        long endOffset() {
+            long endOffset = 0;
+            for (int index = 0; index < batches.limit(); ) {
+                var batch = RecordBatch.peek(batches, index);
+                endOffset = batch.nextOffset();
+                index += batch.sizeBytes();
+            }
+            return endOffset;
+        }
+    }
 
     /// Writes the header of an entry. Its batches must follow.
     static void putEntryHeader(ByteBuffer frame, SegmentIdentity segment, int position, int bytes) {

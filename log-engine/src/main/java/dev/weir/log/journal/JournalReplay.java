@@ -46,11 +46,25 @@ public final class JournalReplay {
             Disk disk, Path directory, SegmentRestorer.Logs logs, Consumer<String> onLoss) {
         var id = LogDirectoryIdentity.journalId(disk, directory);
         if (id.isPresent()) {
-            try (var segments = new SegmentRestorer(disk, directory, logs, onLoss)) {
-                new JournalReplay(id.getAsLong(), segments, onLoss).replay(disk, directory);
-            }
+            replay(disk, directory, id.getAsLong(), logs, onLoss);
+        } else if (disk.exists(directory.resolve(JournalFile.NAME))) {
+            // The identity may have been restored from an older copy. Otherwise these are the
+            // remains of an interrupted creation or removal, whose gaps are no loss.
+            JournalCheckpoint.journalId(disk, directory)
+                    .ifPresent(unlisted -> replay(disk, directory, unlisted, logs, _ -> {}));
         }
         JournalFile.remove(disk, directory);
+    }
+
+    private static void replay(
+            Disk disk,
+            Path directory,
+            long id,
+            SegmentRestorer.Logs logs,
+            Consumer<String> onLoss) {
+        try (var segments = new SegmentRestorer(disk, directory, logs, onLoss)) {
+            new JournalReplay(id, segments, onLoss).replay(disk, directory);
+        }
     }
 
     private void replay(Disk disk, Path directory) {
@@ -65,6 +79,10 @@ public final class JournalReplay {
         }
         var needed = checkpoint.orElse(JournalCheckpoint.EMPTY);
         try (var file = disk.open(path)) {
+            if (file.sizeBytes() < JournalConfig.MIN_BLOCK_BYTES) {
+                onLoss.accept(JournalFile.NAME + " is truncated");
+                return;
+            }
             var buffer =
                     ByteBuffer.allocate(
                             (int) Math.min(file.sizeBytes(), JournalConfig.MAX_CHUNK_BYTES));

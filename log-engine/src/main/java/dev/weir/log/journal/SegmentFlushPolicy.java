@@ -43,14 +43,18 @@ final class SegmentFlushPolicy {
     boolean takeFlush(JournalContents contents) {
         var oldest = contents.oldest().orElse(null);
         // The limit ends a round while segments are added as fast as they are flushed.
-        if (oldest == null || allowedFlushes-- == 0) {
+        if (oldest == null || allowedFlushes <= 0) {
             return false;
         }
+        allowedFlushes--;
         boolean isOld =
                 round - oldest.round() >= MIN_AGE_ROUNDS
                         || contents.neededBytes() > capacityBytes / 4;
-        return (isOld && requiredFlushes-- > 0)
-                || contents.neededBytes() > capacityBytes / 4 * 3
+        if (isOld && requiredFlushes > 0) {
+            requiredFlushes--;
+            return true;
+        }
+        return contents.neededBytes() > capacityBytes / 4 * 3
                 || contents.segmentCount() > maxSegments - maxSegments / 4;
     }
 }

@@ -11,6 +11,7 @@ import dev.weir.log.segment.SidecarContent;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,10 @@ public final class SegmentRestorer implements AutoCloseable {
     /// The file of each segment that has entries; empty if they are skipped.
     private final Map<JournalFrame.SegmentKey, Optional<DiskFile>> files = new LinkedHashMap<>();
 
+    /// The log start offset for each segment that has lost its sidecar. A segment that lies below
+    /// it was being deleted.
+    private final Map<JournalFrame.SegmentKey, Long> withoutSidecar = new HashMap<>();
+
     SegmentRestorer(Disk disk, Path directory, Logs logs, Consumer<String> onLoss) {
         this.disk = disk;
         this.logs = logs;
@@ -58,6 +63,14 @@ public final class SegmentRestorer implements AutoCloseable {
     void restore(JournalFrame.Entry entry) {
         var file = files.computeIfAbsent(entry.segment(), _ -> openIfActive(entry)).orElse(null);
         if (file == null) {
+            var segment = entry.segment();
+            if (withoutSidecar.containsKey(segment)
+                    && entry.endOffset() > withoutSidecar.get(segment)) {
+                onLoss.accept(
+                        logs.files(segment.partition()).sidecar(segment.baseOffset())
+                                + " is missing or corrupt, and the journal has batches for its"
+                                + " segment");
+            }
             return;
         }
         int endPosition = entry.position() + entry.batches().remaining();
@@ -95,25 +108,23 @@ public final class SegmentRestorer implements AutoCloseable {
                 disk.exists(sidecarPath)
                         ? SegmentSidecar.read(disk, sidecarPath)
                         : Optional.<SidecarContent>empty();
-        if (sidecar.isEmpty() && hadDurableSidecar(segment, partition)) {
-            onLoss.accept(
-                    sidecarPath
-                            + " is missing or corrupt, and the journal has batches for its"
-                            + " segment");
+        if (sidecar.isEmpty() && isLastFlushedSegment(segment, partition)) {
+            withoutSidecar.put(segment, partition.readLogStart().orElse(0));
         }
         return sidecar.filter(content -> content.identity().nonce() == segment.nonce())
                 .filter(content -> content.end() == null)
                 .map(_ -> disk.open(log));
     }
 
-    /// Returns whether the recovery point lies in the segment of this name. If not, the segment is
-    /// flushed, is being deleted, or is a successor that was never durable.
-    private boolean hadDurableSidecar(JournalFrame.SegmentKey segment, PartitionFiles partition) {
+    /// Returns whether the file of this name is the log's last flushed segment, whose sidecar was
+    /// durable. Any other is complete, has expired, or is a successor that was never durable.
+    private boolean isLastFlushedSegment(
+            JournalFrame.SegmentKey segment, PartitionFiles partition) {
         long recoveryPoint = logs.recoveryPoint(segment.partition());
-        long knownEnd = Math.max(recoveryPoint, partition.readLogStart().orElse(0));
+        long completeEnd = Math.max(recoveryPoint, partition.readLogStart().orElse(0));
         return recoveryPoint > segment.baseOffset()
                 && partition.segmentBaseOffsets().stream()
-                        .noneMatch(base -> base > segment.baseOffset() && base <= knownEnd);
+                        .noneMatch(base -> base > segment.baseOffset() && base <= completeEnd);
     }
 
     /// Makes all restored batches durable, and returns the number of their segments.

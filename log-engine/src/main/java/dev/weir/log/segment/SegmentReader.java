@@ -69,9 +69,9 @@ public final class SegmentReader {
         if (context.maxJournalEntryBytes() > 0
                 && segment.isExtendedByAppends()
                 && settledIndexAt(segment, request.offset()) == null) {
-            int start = segment.index().view().floorOffset(request.offset()).position();
-            if (end - start < MIN_COPY_BYTES) {
-                return Optional.of(readTail(segment, Math.min(start, end), end, request));
+            var index = segment.index().view();
+            if (end - index.floorOffset(request.offset()).position() < MIN_COPY_BYTES) {
+                return Optional.of(readTail(segment, index, end, request));
             }
             if (context.buffers().hasCapacity()) {
                 return Optional.of(readChannel(context, segment, request));
@@ -110,7 +110,7 @@ public final class SegmentReader {
             }
             var mappedEnd = mapped == null ? end : mapped.position();
             var headers = BatchHeaderReader.mapped(segment.path(), region);
-            var extent = findExtent(headers, segment, mappedEnd, request);
+            var extent = findExtent(headers, segment.index().view(), mappedEnd, request);
             if (extent.bytes() == 0) {
                 return Optional.of(BufferLogSlice.empty(request.offset()));
             }
@@ -134,13 +134,13 @@ public final class SegmentReader {
     }
 
     /// Copies a few batches with one system call. A pooled buffer would be far larger.
-    ///
-    /// @param start the position of the index entry at or before the requested offset
-    private static LogSlice readTail(LogSegment segment, int start, int end, Request request) {
+    private static LogSlice readTail(
+            LogSegment segment, SegmentIndex.View index, int end, Request request) {
+        int start = Math.min(index.floorOffset(request.offset()).position(), end);
         var tail = ByteBuffer.allocate(end - start);
         segment.file().read(start, tail);
         var headers = BatchHeaderReader.inBuffer(segment.path(), tail.clear(), start);
-        var extent = findExtent(headers, segment, end, request);
+        var extent = findExtent(headers, index, end, request);
         if (extent.bytes() == 0) {
             return BufferLogSlice.empty(request.offset());
         }
@@ -176,7 +176,7 @@ public final class SegmentReader {
         var file = segment.file();
         Extent extent;
         try (var headers = BatchHeaderReader.channel(segment.path(), file, context.buffers())) {
-            extent = findExtent(headers, segment, end, request);
+            extent = findExtent(headers, segment.index().view(), end, request);
         }
         if (extent.bytes() == 0) {
             return BufferLogSlice.empty(request.offset());
@@ -226,7 +226,7 @@ public final class SegmentReader {
         if (end == 0) {
             return BufferLogSlice.empty(request.offset());
         }
-        var extent = findExtent(headers, segment, end, request);
+        var extent = findExtent(headers, segment.index().view(), end, request);
         var walkedFrom = snapshot.entries().floorOffset(request.offset()).position();
         var readTo = Math.max(walkedFrom + 1, extent.position() + extent.bytes());
         var range = ChecksummedBatchRange.covering(snapshot, walkedFrom, readTo);
@@ -376,8 +376,7 @@ public final class SegmentReader {
     }
 
     private static Extent findExtent(
-            BatchHeaderReader headers, LogSegment segment, int end, Request request) {
-        var index = segment.index().view();
+            BatchHeaderReader headers, SegmentIndex.View index, int end, Request request) {
         var start = index.floorOffset(request.offset()).position();
         RecordBatch batch = null;
         while (start < end) {
