@@ -43,7 +43,11 @@ final class GrpcErrorMapper {
         if (status != null && status.getDetailsCount() > 0) {
             return toException(status);
         }
-        return switch (code) {
+        // gRPC reports a connection that a node has closed for too many stream resets as
+        // RESOURCE_EXHAUSTED. The calls on it were not rejected, and can use a new connection.
+        boolean isConnectionClosed =
+                String.valueOf(failure.getMessage()).contains("ENHANCE_YOUR_CALM");
+        return switch (isConnectionClosed ? io.grpc.Status.Code.UNAVAILABLE : code) {
             // An INTERNAL status from a node always has details. Without them, the stream failed in
             // transit.
             case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL ->
