@@ -44,7 +44,7 @@ final class ClusterSimulation {
     /// Runs a seed without spare nodes and reassignments. They use independent random streams, so
     /// this reproduces the regression seeds that were found before they were added.
     static SimulationResult runWithoutReassignments(long seed) {
-        return new ClusterSimulation(seed, false, false).run(seed);
+        return SimJournal.disabledIn(() -> new ClusterSimulation(seed, false, false).run(seed));
     }
 
     private ClusterSimulation(long seed, boolean isTracing, boolean hasReassignments) {

@@ -86,7 +86,7 @@ public final class SeedRunner {
     public static String firstViolation(String scenario, long from, long to) {
         SimulatorLogging.disable();
         for (long seed = from; seed <= to; seed++) {
-            var violation = SimulationScenario.valueOf(scenario).run(seed, false).violation();
+            var violation = SimulationScenario.valueOf(scenario).runRecorded(seed).violation();
             if (violation != null) {
                 return seed + " " + violation.getMessage();
             }

@@ -8,10 +8,13 @@ import dev.weir.replica.FlushScheduler;
 import dev.weir.replica.JournalQueue;
 
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /// Gives the data directories of simulated nodes a journal, which is small enough to fill up.
 final class SimJournal {
     private static final JournalConfig CONFIG = new JournalConfig(512, 4 << 10, 8);
+
+    private static final ScopedValue<Boolean> IS_DISABLED = ScopedValue.newInstance();
 
     private SimJournal() {}
 
@@ -21,7 +24,13 @@ final class SimJournal {
     }
 
     private static boolean isEnabled(SimulationEngine engine) {
-        return engine.independentRandom(41).nextBoolean();
+        return !IS_DISABLED.isBound() && engine.independentRandom(41).nextBoolean();
+    }
+
+    /// Runs a seed without journals. A journal changes the order of events, so a seed that was
+    /// recorded without one would no longer reproduce its scenario.
+    static SimulationResult disabledIn(Supplier<SimulationResult> seed) {
+        return ScopedValue.where(IS_DISABLED, true).call(seed::get);
     }
 
     static FlushScheduler newScheduler(LogDirectory directory, Executor flushes) {

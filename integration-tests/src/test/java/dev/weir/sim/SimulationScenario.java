@@ -38,6 +38,11 @@ enum SimulationScenario {
         };
     }
 
+    /// Runs a regression seed or the seed of a mutation, in which nodes have no [SimJournal].
+    SimulationResult runRecorded(long seed) {
+        return SimJournal.disabledIn(() -> run(seed, false));
+    }
+
     /// Returns zeroed counters for this scenario.
     SimulationCounters newCounters() {
         return switch (this) {

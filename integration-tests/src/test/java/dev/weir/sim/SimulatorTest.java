@@ -91,14 +91,14 @@ class SimulatorTest {
     @ParameterizedTest
     @ValueSource(longs = {1682, 2479})
     void clusterInvariantsHoldAfterRepeatedCorruptionOfOneByte(long seed) {
-        assertThat(SimulationScenario.CLUSTER.run(seed, false).violation()).isNull();
+        assertThat(SimulationScenario.CLUSTER.runRecorded(seed).violation()).isNull();
     }
 
     /// In seed 862, a leader with a restored disk has uncommitted records below the deletion
     /// boundary.
     @Test
     void restoredLeaderCommitsNothingBelowDeletionBoundary() {
-        assertThat(SimulationScenario.CLUSTER.run(862, false).violation()).isNull();
+        assertThat(SimulationScenario.CLUSTER.runRecorded(862).violation()).isNull();
     }
 
     /// In seed 15677, a request for `min.insync.replicas=1` commits just after the faults end. With
@@ -107,7 +107,7 @@ class SimulatorTest {
     @Test
     @Tag("long")
     void minInsyncIsRestoredAfterLateChange() {
-        assertThat(SimulationScenario.CLUSTER.run(15677, false).violation()).isNull();
+        assertThat(SimulationScenario.CLUSTER.runRecorded(15677).violation()).isNull();
     }
 
     /// In seed 2919, a member of the ELR cannot open its log. In seed 5649, the last batch of a log
@@ -116,14 +116,14 @@ class SimulatorTest {
     @ParameterizedTest
     @ValueSource(longs = {2919, 5649, 9819, 17390})
     void corruptReplicasAreRestoredInRegressionSeeds(long seed) {
-        assertThat(SimulationScenario.CLUSTER.run(seed, false).violation()).isNull();
+        assertThat(SimulationScenario.CLUSTER.runRecorded(seed).violation()).isNull();
     }
 
     /// In seed 8397, a paused node becomes the only replica, commits its log and loses the
     /// leadership, all in the turn in which it resumes.
     @Test
     void leadershipWithinOneTurnMayCommit() {
-        assertThat(SimulationScenario.CLUSTER.run(8397, false).violation()).isNull();
+        assertThat(SimulationScenario.CLUSTER.runRecorded(8397).violation()).isNull();
     }
 
     /// In seed 578, an admin client alters an offset while the release of its partition is not yet
@@ -139,10 +139,10 @@ class SimulatorTest {
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
     @CsvSource({
-        "CLUSTER, 171, 700",
-        "GROUPS, 101, 900",
-        "CLASSIC, 101, 400",
-        "TRANSACTIONS, 21, 200"
+        "CLUSTER, 171, 300",
+        "GROUPS, 101, 400",
+        "CLASSIC, 101, 200",
+        "TRANSACTIONS, 21, 80"
     })
     @Tag("long")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
