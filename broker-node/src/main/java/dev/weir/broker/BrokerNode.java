@@ -492,7 +492,7 @@ public final class BrokerNode implements AutoCloseable {
                         retention::checkOrphans,
                         data.paths(),
                         assignedOffset,
-                        data::oldestFlushMs,
+                        data::flushActivity,
                         stallMonitor,
                         problems,
                         gc::isOverloaded,

@@ -88,6 +88,7 @@ import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
+import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.PartitionRegistry;
 
@@ -103,6 +104,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
@@ -160,8 +162,7 @@ public final class ServiceWiring implements AutoCloseable {
     /// @param onOrphansDeleted runs after orphaned partitions have been deleted from them
     /// @param directories the paths of the open data directories by id, the main one first
     /// @param assignedOffset the metadata offset that has been applied to the replicas
-    /// @param oldestFlushMs the age of the oldest flush in progress, in milliseconds; 0 if there is
-    ///   none
+    /// @param flushes the running and the recent flushes of the data directories
     /// @param oldestWorkMs the age of the oldest flush or queued task, in milliseconds
     /// @param problems reported as findings of the cluster's health
     public record Dependencies(
@@ -174,7 +175,7 @@ public final class ServiceWiring implements AutoCloseable {
             Runnable onOrphansDeleted,
             Map<UUID, Path> directories,
             AppliedOffsetTracker assignedOffset,
-            LongSupplier oldestFlushMs,
+            Supplier<FlushActivity> flushes,
             LongSupplier oldestWorkMs,
             NodeProblemRegistry problems,
             BooleanSupplier isGcOverloaded,
@@ -460,7 +461,7 @@ public final class ServiceWiring implements AutoCloseable {
                         peers,
                         configs,
                         admin,
-                        dependencies.oldestFlushMs(),
+                        dependencies.flushes(),
                         dependencies.identity()::clockWarning);
         serveOnBothListeners(
                 new ExplainGrpcHandler(explain, status.health(), calls("explain")).bindService());

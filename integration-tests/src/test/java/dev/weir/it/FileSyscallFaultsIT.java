@@ -64,6 +64,8 @@ class FileSyscallFaultsIT {
     @CsvSource({
         "fdatasync, EIO, " + LOGS,
         "write, EIO, " + LOGS,
+        "fdatasync, EIO, */data/journal.wal",
+        "write, EIO, */data/journal.wal",
         "fsync, EIO, */data/*-*-*-*-*-?",
         "fsync, EIO, */data",
         "write, EIO, */data/*checkpoint*",

@@ -2,6 +2,7 @@
 package dev.weir.replica;
 
 import dev.weir.log.FlushTicket;
+import dev.weir.mailbox.OutputCork;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -91,7 +92,7 @@ public final class JournalQueue {
             }
             isWriting = true;
         }
-        executor.execute(this::write);
+        OutputCork.run(() -> executor.execute(this::write));
     }
 
     private void write() {
@@ -110,7 +111,8 @@ public final class JournalQueue {
                 executor.execute(this::write);
             }
             var notRun = Set.copyOf(refused);
-            group.forEach(
+            OutputCork.forEach(
+                    group,
                     each ->
                             (notRun.contains(each.ticket()) ? each.onRefused() : each.onComplete())
                                     .run());

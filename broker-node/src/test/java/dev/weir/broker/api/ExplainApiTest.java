@@ -26,6 +26,7 @@ import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.log.journal.JournalFile;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
@@ -215,7 +216,7 @@ public class ExplainApiTest {
         disk.inject(
                 operation -> {
                     if (operation.kind() == DiskOperation.Kind.FLUSH
-                            && operation.path().toString().endsWith(".log")) {
+                            && operation.path().endsWith(JournalFile.NAME)) {
                         try {
                             resume.await(2 * TIMEOUT_SECONDS, TimeUnit.SECONDS);
                         } catch (InterruptedException e) {

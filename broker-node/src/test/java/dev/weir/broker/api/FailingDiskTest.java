@@ -30,6 +30,7 @@ import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.log.disk.Disk;
+import dev.weir.log.journal.JournalFile;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
@@ -322,7 +323,8 @@ class FailingDiskTest {
     }
 
     private static boolean isLogFlush(DiskOperation operation) {
-        return operation.kind() == DiskOperation.Kind.FLUSH && isLogOperation(operation);
+        return operation.kind() == DiskOperation.Kind.FLUSH
+                && (isLogOperation(operation) || operation.path().endsWith(JournalFile.NAME));
     }
 
     /// Blocks the first matching disk operation, and all operations after it, until `resume` is

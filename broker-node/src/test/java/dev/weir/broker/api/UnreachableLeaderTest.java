@@ -39,6 +39,7 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.TransactionChannel;
+import dev.weir.replica.core.FlushActivity;
 
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
@@ -153,7 +154,7 @@ class UnreachableLeaderTest {
                 new EffectiveConfigs(
                         BrokerConfig.of(TestNode.settings(directory, UUID.randomUUID()))),
                 ForkJoinPool.commonPool(),
-                () -> 0,
+                () -> FlushActivity.NONE,
                 () -> "");
     }
 

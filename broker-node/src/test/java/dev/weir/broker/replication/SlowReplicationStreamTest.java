@@ -7,6 +7,7 @@ import static dev.weir.broker.replication.TestReplicationPeer.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.ThrottlingProxy;
+import dev.weir.mailbox.OutputCork;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.core.ReplicationLane;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAccumulator;
 
@@ -61,13 +63,18 @@ class SlowReplicationStreamTest {
     @Test
     void deliversSlowFrameFromFollower() {
         link.limit(15_000);
-        var cork = FrameCork.current();
-        cork.begin();
-        for (int end = 2; end < 502; end++) {
-            follower.transport.send(
-                    LEADER, ReplicationLane.IN_SYNC, PARTITION, TestReplicaMessages.ack(end));
-        }
-        cork.end();
+        // As one item, all acknowledgements are sent in one frame.
+        OutputCork.forEach(
+                List.of(502),
+                limit -> {
+                    for (int end = 2; end < limit; end++) {
+                        follower.transport.send(
+                                LEADER,
+                                ReplicationLane.IN_SYNC,
+                                PARTITION,
+                                TestReplicaMessages.ack(end));
+                    }
+                });
 
         await("the acks", () -> leader.received.size() > 500 || !leader.broken.isEmpty());
 

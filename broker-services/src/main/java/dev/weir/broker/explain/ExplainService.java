@@ -40,6 +40,7 @@ import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.BlockingTransaction;
+import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.ReplicaDiagnostics;
@@ -55,7 +56,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// Diagnoses a partition or a record at its leader, and a consumer group at its coordinator. If
@@ -65,8 +65,7 @@ import java.util.function.Supplier;
 /// [ApiException].
 ///
 /// @param pool runs the evaluations, to keep the threads of partitions and coordinators free
-/// @param oldestFlushMs the age of the oldest flush in progress on this node, in milliseconds; 0 if
-///   there is none
+/// @param flushes the running and the recent flushes of this node
 /// @param clockWarning why time-based retention is suspended on this node; empty if it is not
 public record ExplainService(
         RequestPartitionResolver resolver,
@@ -75,7 +74,7 @@ public record ExplainService(
         PeerClient peers,
         EffectiveConfigs configs,
         Executor pool,
-        LongSupplier oldestFlushMs,
+        Supplier<FlushActivity> flushes,
         Supplier<String> clockWarning) {
     /// The timeout for the leader's response. It is short because a user is waiting, and an
     /// unresponsive leader is itself a finding.
@@ -165,7 +164,7 @@ public record ExplainService(
                                     }
                                     return new LeaderReport.Available(
                                             visibleTo(caller, report),
-                                            oldestFlushMs.getAsLong(),
+                                            flushes.get(),
                                             clockWarning.get(),
                                             replica.status().isCorrupt(),
                                             sizeBytes);

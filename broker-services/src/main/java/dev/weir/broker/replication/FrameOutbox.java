@@ -2,6 +2,7 @@
 package dev.weir.broker.replication;
 
 import dev.weir.broker.metrics.ReplicationLinkMeters;
+import dev.weir.mailbox.OutputCork;
 import dev.weir.replica.core.ReplicaMessage;
 
 import io.grpc.StatusRuntimeException;
@@ -49,6 +50,7 @@ final class FrameOutbox {
     private final Owner owner;
     private final ReplicationLinkMeters meters;
     private final ArrayDeque<PartitionMessage> queue = new ArrayDeque<>();
+    private final Runnable drainTask = this::drain;
     private long queuedBytes;
     private boolean open;
     private boolean sending;
@@ -102,8 +104,8 @@ final class FrameOutbox {
         }
         if (!accepted) {
             message.release();
-        } else if (!FrameCork.current().tryHold(this)) {
-            drain();
+        } else {
+            OutputCork.run(drainTask);
         }
         return accepted;
     }

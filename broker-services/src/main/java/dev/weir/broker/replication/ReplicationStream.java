@@ -4,6 +4,7 @@ package dev.weir.broker.replication;
 import dev.weir.client.net.ConnectionActivity;
 import dev.weir.client.net.TransferProgress;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.OutputCork;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 
@@ -40,9 +41,6 @@ final class ReplicationStream implements FrameOutbox.Owner {
     /// The maximum number of partitions tracked for one stream. Deleted partitions are never
     /// removed, so beyond this limit the stream is ended and reopened.
     private static final int MAX_PARTITIONS = 1_000_000;
-
-    /// Buffered responses are flushed each time this many messages of a frame have been delivered.
-    private static final int MAX_CORKED_MESSAGES = 16;
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationStream.class);
 
@@ -125,7 +123,7 @@ final class ReplicationStream implements FrameOutbox.Owner {
     /// Queues the message for sending. If the stream has ended or its queue is full, drops the
     /// message and reports a broken link to the partition.
     void send(PartitionMessage message) {
-        partitions.add(message.partition());
+        track(message.partition());
         if (outbox.offer(message)) {
             return;
         }
@@ -134,6 +132,13 @@ final class ReplicationStream implements FrameOutbox.Owner {
             notifyLinkBroken(message.partition());
         } else {
             end("the send queue is full", null);
+        }
+    }
+
+    private void track(TopicIdPartition partition) {
+        // Unlike an insertion, a lookup takes no lock.
+        if (!partitions.contains(partition)) {
+            partitions.add(partition);
         }
     }
 
@@ -187,23 +192,13 @@ final class ReplicationStream implements FrameOutbox.Owner {
             frame.release();
             return;
         }
-        var cork = FrameCork.current();
-        cork.begin();
         try {
-            int delivered = 0;
-            for (var entry : frame.messages()) {
-                deliver(entry);
-                if (++delivered % MAX_CORKED_MESSAGES == 0) {
-                    cork.flush();
-                }
-            }
+            OutputCork.forEach(frame.messages(), this::deliver);
         } catch (RuntimeException | Error e) {
             // Receivers release the messages already delivered; a second release has no effect.
             LOG.error("Failed to process a replication message from node {}", peer.node(), e);
             frame.release();
             end("a message could not be processed", e);
-        } finally {
-            cork.end();
         }
     }
 
@@ -213,7 +208,7 @@ final class ReplicationStream implements FrameOutbox.Owner {
             end("the peer opened a session on the wrong lane", null);
             return;
         }
-        partitions.add(entry.partition());
+        track(entry.partition());
         context.inbox().receive(peer.node(), peer.lane(), entry.partition(), entry.message());
     }
 

@@ -431,6 +431,18 @@ public final class LocalPartition implements Partition {
         }
     }
 
+    /// Returns whether the partition has a timeout or a retry pending. Thread-safe.
+    public boolean needsTick() {
+        return processor.wantsTicks();
+    }
+
+    /// Like [#tick], but may process the tick on the calling thread.
+    public void tickInline() {
+        if (processor.tryScheduleTick()) {
+            mailbox.postInline(new PartitionMailboxMessage.Step(new ReplicaEvent.Tick()));
+        }
+    }
+
     /// Queues a run of retention and compaction. Must be called periodically.
     public void clean() {
         if (log.logEndOffset() > 0) {

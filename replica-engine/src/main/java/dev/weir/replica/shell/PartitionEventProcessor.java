@@ -121,6 +121,11 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         return appendRejections.wasRecentlyRejected(context.clocks().monotonicMs());
     }
 
+    /// Thread-safe.
+    boolean wantsTicks() {
+        return wantsTicks;
+    }
+
     /// Returns whether the partition needs a tick and has none queued; the caller must then queue
     /// one. This keeps ticks from piling up in a stalled mailbox. Thread-safe.
     boolean tryScheduleTick() {

@@ -6,6 +6,7 @@ import dev.weir.log.LogException;
 import dev.weir.log.journal.Journal;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.replica.clock.ClockMonitor;
+import dev.weir.replica.core.FlushActivity;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -224,6 +225,13 @@ public final class DataDirectories implements AutoCloseable {
                 .mapToLong(directory -> directory.flushTimes().oldestMs())
                 .max()
                 .orElse(0);
+    }
+
+    /// Returns the oldest running flush, and the recent flushes of the busiest directory.
+    public FlushActivity flushActivity() {
+        return directories.stream()
+                .map(directory -> directory.flushTimes().activity())
+                .reduce(FlushActivity.NONE, FlushActivity::max);
     }
 
     /// Returns the sum of one value over the journals of all directories.

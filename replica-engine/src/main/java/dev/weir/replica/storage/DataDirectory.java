@@ -114,7 +114,7 @@ public final class DataDirectory implements AutoCloseable {
     private final ClockMonitor clock;
     private final DirectoryStartupState startupState;
     private final DirectoryDependencies ports;
-    private final FlushLatencyTracker flushTimes = new FlushLatencyTracker();
+    private final FlushLatencyTracker flushTimes = new FlushLatencyTracker(System::nanoTime);
     private final LongAdder committedTruncations = new LongAdder();
     private final AtomicBoolean failed = new AtomicBoolean();
     private final IdleAwarePeriodicTask ticks;

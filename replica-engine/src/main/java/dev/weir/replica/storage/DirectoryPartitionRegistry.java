@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
 import dev.weir.log.recovery.RecoveryMode;
+import dev.weir.mailbox.OutputCork;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ReplicaSalvage;
 import dev.weir.replica.core.PartitionAssignment;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
@@ -56,6 +58,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private final LogDirectory directory;
     private final PartitionContext context;
     private final Executor recovery;
+    private final AtomicBoolean isTickQueued = new AtomicBoolean();
 
     /// The high watermarks read from the checkpoint at startup, except those of partitions whose
     /// files are gone.
@@ -620,7 +623,18 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     /// Queues a tick for each partition that needs one.
     void tick() {
-        openPartitions().forEach(LocalPartition::tick);
+        var due = openPartitions().stream().filter(LocalPartition::needsTick).toList();
+        if (due.isEmpty() || !isTickQueued.compareAndSet(false, true)) {
+            return;
+        }
+        // One task serves all partitions, so that their messages share frames.
+        context.threads()
+                .workers()
+                .execute(
+                        () -> {
+                            isTickQueued.set(false);
+                            OutputCork.forEach(due, LocalPartition::tickInline);
+                        });
     }
 
     /// Starts retention and compaction for the directory's partitions.

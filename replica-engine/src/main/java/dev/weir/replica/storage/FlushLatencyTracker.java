@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.replica.core.FlushActivity;
+
+import java.util.ArrayDeque;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 
 /// Measures the duration of log flushes and the age of the oldest running flush. The broker's
 /// heartbeat uses that age to report a stalled disk.
@@ -13,6 +17,17 @@ public final class FlushLatencyTracker {
 
     private final Set<Flush> inFlight = ConcurrentHashMap.newKeySet();
     private volatile LongConsumer observer = _ -> {};
+
+    /// The flushes that ended in each recent second, oldest first. Guarded by itself.
+    private final ArrayDeque<Second> recent = new ArrayDeque<>();
+
+    private final LongSupplier clockNs;
+
+    private record Second(long startNs, long count, long totalNs) {}
+
+    FlushLatencyTracker(LongSupplier clockNs) {
+        this.clockNs = clockNs;
+    }
 
     private record Flush(long startedNs, Object identity) {}
 
@@ -24,7 +39,7 @@ public final class FlushLatencyTracker {
 
     /// Returns the age of the oldest running flush in milliseconds, or 0 if there is none.
     public long oldestMs() {
-        long now = System.nanoTime();
+        long now = clockNs.getAsLong();
         long oldestNs = 0;
         for (var flush : inFlight) {
             oldestNs = Math.max(oldestNs, now - flush.startedNs);
@@ -32,15 +47,46 @@ public final class FlushLatencyTracker {
         return oldestNs / 1_000_000;
     }
 
+    /// Returns the running and the recent flushes.
+    public FlushActivity activity() {
+        synchronized (recent) {
+            expire(clockNs.getAsLong());
+            return new FlushActivity(
+                    oldestMs(),
+                    recent.stream().mapToLong(Second::count).sum(),
+                    recent.stream().mapToLong(Second::totalNs).sum() / 1_000_000);
+        }
+    }
+
+    private void record(long durationNs) {
+        synchronized (recent) {
+            long nowNs = clockNs.getAsLong();
+            expire(nowNs);
+            var last =
+                    recent.isEmpty() || nowNs - recent.getLast().startNs >= 1_000_000_000
+                            ? new Second(nowNs, 0, 0)
+                            : recent.removeLast();
+            recent.add(new Second(last.startNs, last.count + 1, last.totalNs + durationNs));
+        }
+        observer.accept(durationNs);
+    }
+
+    private void expire(long nowNs) {
+        while (!recent.isEmpty()
+                && nowNs - recent.getFirst().startNs > FlushActivity.WINDOW_MS * 1_000_000) {
+            recent.removeFirst();
+        }
+    }
+
     /// Runs a flush and measures it.
     void run(Runnable task) {
-        var flush = new Flush(System.nanoTime(), new Object());
+        var flush = new Flush(clockNs.getAsLong(), new Object());
         inFlight.add(flush);
         try {
             task.run();
         } finally {
             inFlight.remove(flush);
-            observer.accept(System.nanoTime() - flush.startedNs);
+            record(clockNs.getAsLong() - flush.startedNs);
         }
     }
 }

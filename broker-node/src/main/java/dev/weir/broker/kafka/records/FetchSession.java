@@ -5,6 +5,7 @@ import dev.weir.broker.kafka.records.InFlightFetch.Stage;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.security.Principal;
 import dev.weir.log.LogSlice;
+import dev.weir.mailbox.OutputCork;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.FetchOutcome;
@@ -278,16 +279,16 @@ final class FetchSession {
             inFlight.requireResponse();
         } else if (outcome instanceof FetchOutcome.Data data) {
             cached.setBounds(data);
-            boolean isSatisfied =
-                    cached.isFresh() && data.slice().sizeBytes() >= inFlight.minBytes();
-            if (!isSatisfied || !inFlight.tryHold(cached, data)) {
+            boolean isComplete = cached.isFresh() && inFlight.accepts(data.slice());
+            if (!isComplete || !inFlight.tryHold(cached, data)) {
                 cached.observe(data.slice());
             }
         } else {
             reject(inFlight, cached, outcome);
         }
         if (inFlight.isSatisfied()) {
-            readAgain(inFlight);
+            // The records of partitions that are committed together share one response.
+            OutputCork.run(() -> serialExecutor.run(() -> readAgain(inFlight)));
         } else {
             await(cached);
         }

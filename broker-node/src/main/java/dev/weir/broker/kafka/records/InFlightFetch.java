@@ -138,8 +138,12 @@ final class InFlightFetch {
         mustRespond = true;
     }
 
-    int minBytes() {
-        return minBytes;
+    /// Returns whether a slice that arrives during the wait completes the fetch, and fits in the
+    /// response as it is. Only the first slice may exceed the size limit.
+    boolean accepts(LogSlice slice) {
+        return holdsRecords()
+                ? slice.sizeBytes() <= remainingBytes()
+                : slice.sizeBytes() >= minBytes;
     }
 
     /// Returns the number of bytes that may still be read for the response.

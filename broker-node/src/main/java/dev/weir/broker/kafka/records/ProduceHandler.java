@@ -17,6 +17,7 @@ import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.mailbox.OutputCork;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
@@ -101,7 +102,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                 isHeavy,
                 () -> {
                     var session = produceService.openLeaderOnlySession(call.caller());
-                    batches.forEach(batch -> append(batch, request, session, call));
+                    OutputCork.forEach(batches, batch -> append(batch, request, session, call));
                     pending.countDown();
                 });
     }

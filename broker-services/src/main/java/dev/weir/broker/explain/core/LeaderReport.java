@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
+import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.core.ReplicaDiagnostics;
 
 /// The result of querying a partition's leader for `weir explain`: its replication and disk state,
@@ -9,15 +10,14 @@ public sealed interface LeaderReport {
 
     /// The leader responded.
     ///
-    /// @param oldestFlushMs the age of the oldest flush in progress on its disk, in milliseconds; 0
-    ///   if there is none
+    /// @param flushes the running and the recent flushes of its node
     /// @param clockWarning why the node's clock is considered unreliable, which suspends time-based
     ///   retention; empty if it is reliable
     /// @param isCorrupt whether the leader's log has corrupt data
     /// @param sizeBytes the size of the leader's log; 0 unless the partition is being reassigned
     record Available(
             ReplicaDiagnostics report,
-            long oldestFlushMs,
+            FlushActivity flushes,
             String clockWarning,
             boolean isCorrupt,
             long sizeBytes)

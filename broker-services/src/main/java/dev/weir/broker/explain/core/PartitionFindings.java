@@ -4,6 +4,7 @@ package dev.weir.broker.explain.core;
 import dev.weir.broker.explain.core.Finding.Measure;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
 import dev.weir.replica.core.ReplicaRole;
@@ -19,6 +20,13 @@ public final class PartitionFindings {
     /// A healthy partition commits within milliseconds. A replica that delays a commit for at least
     /// this long is reported.
     static final long COMMIT_DELAY_THRESHOLD_MS = 500;
+
+    /// Group commit keeps even a fast disk busy, so a busy disk is reported only if its flushes
+    /// take at least this long on average.
+    private static final long SLOW_FLUSH_MS = 20;
+
+    /// Fewer flushes indicate a stall and not a lack of capacity.
+    private static final int MIN_SLOW_FLUSHES = 10;
 
     private PartitionFindings() {}
 
@@ -86,6 +94,9 @@ public final class PartitionFindings {
                 } else {
                     addCommitDelayFindings(facts, available, findings);
                 }
+                if (isSaturated(available.flushes())) {
+                    findings.add(diskSaturated(leader, available.flushes()));
+                }
                 if (!available.clockWarning().isEmpty()) {
                     findings.add(clockUnreliable(leader, available.clockWarning()));
                 }
@@ -138,6 +149,29 @@ public final class PartitionFindings {
                                 + address
                                 + ", and read its log; another in-sync replica takes over as soon"
                                 + " as the controller fences it");
+    }
+
+    private static boolean isSaturated(FlushActivity flushes) {
+        return flushes.recentCount() >= MIN_SLOW_FLUSHES
+                && flushes.recentMeanMs() >= SLOW_FLUSH_MS
+                && flushes.recentTotalMs() >= FlushActivity.WINDOW_MS * 3 / 4;
+    }
+
+    private static Finding diskSaturated(int leader, FlushActivity flushes) {
+        return Finding.of(
+                        FindingCode.DISK_SATURATED,
+                        List.of(leader),
+                        "a disk of the leader, node %d, is a bottleneck: in the last %s, its %s flushes took %s on average"
+                                .formatted(
+                                        leader,
+                                        FindingText.roundedDuration(FlushActivity.WINDOW_MS),
+                                        FindingText.count(flushes.recentCount()),
+                                        FindingText.duration(flushes.recentMeanMs())))
+                .withMeasure(Measure.DURATION_MS, flushes.recentMeanMs())
+                .withAdvice(
+                        "compare the output of 'iostat -x' on that node with the volume's IOPS and"
+                                + " throughput limits; raise the limit that is reached, or enable"
+                                + " compression in the producers");
     }
 
     private static Finding clockUnreliable(int leader, String warning) {
@@ -271,7 +305,7 @@ public final class PartitionFindings {
         }
         for (var replica : report.replicas()) {
             boolean isLeader = facts.state().isLedBy(replica.nodeId());
-            long delayMs = isLeader ? available.oldestFlushMs() : replica.lagMs();
+            long delayMs = isLeader ? available.flushes().oldestMs() : replica.lagMs();
             if (delayMs >= COMMIT_DELAY_THRESHOLD_MS
                     && isAwaited(replica, report, report.highWatermark())) {
                 var finding =

@@ -7,6 +7,7 @@ import dev.weir.broker.explain.core.Finding.Measure;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.config.ConfigResolver.Source;
 import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.core.ReplicaRole;
 
 import org.junit.jupiter.api.Test;
@@ -52,6 +53,27 @@ class PartitionFindingsTest {
         assertThat(onlyFinding().code()).isEqualTo(FindingCode.CLOCK_UNRELIABLE);
         assertThat(onlyFinding().nodes()).containsExactly(1);
         assertThat(onlyFinding().cause()).contains("node 1", "node 2's is 30 days ahead");
+    }
+
+    @Test
+    void reportsADiskThatIsBothBusyAndSlow() {
+        scenario.flushes = new FlushActivity(10, 200, 9_000);
+
+        assertThat(onlyFinding().code()).isEqualTo(FindingCode.DISK_SATURATED);
+        assertThat(onlyFinding().cause()).contains("node 1", "200 flushes took 45 ms on average");
+    }
+
+    @Test
+    void fastOrMostlyIdleDiskOrASingleStallIsNoBottleneck() {
+        for (var flushes :
+                List.of(
+                        new FlushActivity(0, 5_000, 10_000),
+                        new FlushActivity(0, 20, 1_000),
+                        new FlushActivity(0, 1, 9_000))) {
+            scenario.flushes = flushes;
+
+            assertThat(onlyFinding().code()).as("%s", flushes).isEqualTo(FindingCode.HEALTHY);
+        }
     }
 
     // ---- Offline partitions
@@ -317,7 +339,7 @@ class PartitionFindingsTest {
     @Test
     void reportsLeaderDiskAsDelayingCommit() {
         scenario.highWatermark = 60;
-        scenario.oldestFlushMs = 4_000;
+        scenario.flushes = new FlushActivity(4_000, 0, 0);
         scenario.replicaAt(1, 100, 60, 0);
         scenario.replicaAt(2, 100, 0);
 

@@ -20,6 +20,7 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.core.BlockingTransaction;
 import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.core.ReplicaProgress;
 import dev.weir.replica.core.ReplicaRole;
@@ -65,7 +66,7 @@ final class PartitionScenario {
     long logEnd = 100;
     boolean isFull;
     boolean isCorrupt;
-    long oldestFlushMs;
+    FlushActivity flushes = FlushActivity.NONE;
     String clockWarning = "";
 
     private final List<MetadataRecord> extraRecords = new ArrayList<>();
@@ -147,7 +148,7 @@ final class PartitionScenario {
                                 () ->
                                         new LeaderReport.Available(
                                                 report(),
-                                                oldestFlushMs,
+                                                flushes,
                                                 clockWarning,
                                                 isCorrupt,
                                                 sizeBytes));

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.replica.core.FlushActivity;
+
+import org.junit.jupiter.api.Test;
+
+class FlushActivityTest {
+    private long nowMs;
+    private final FlushLatencyTracker tracker = new FlushLatencyTracker(() -> nowMs * 1_000_000);
+
+    @Test
+    void coversOnlyTheFlushesOfTheWindow() {
+        for (int i = 0; i < 1_000; i++) {
+            tracker.run(() -> nowMs += 50);
+        }
+        assertThat(tracker.activity()).isEqualTo(new FlushActivity(0, 200, 10_000));
+
+        nowMs += FlushActivity.WINDOW_MS;
+
+        assertThat(tracker.activity()).isEqualTo(FlushActivity.NONE);
+    }
+}
