@@ -89,7 +89,7 @@ final class EverydayResults {
     private static String row(String load, String target, List<String> cells) {
         return "%-9s%-11s".formatted(load, target)
                 + cells.stream()
-                        .map("%-25s"::formatted)
+                        .map("%-24s "::formatted)
                         .collect(Collectors.joining())
                         .stripTrailing();
     }

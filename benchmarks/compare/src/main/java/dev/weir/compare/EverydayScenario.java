@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.compare;
 
+import dev.weir.compare.clients.ClientLibrary;
 import dev.weir.compare.load.EverydayLoad;
-import dev.weir.compare.load.KafkaEverydayLoadGenerator;
+import dev.weir.compare.load.EverydayLoadGenerator;
+import dev.weir.compare.load.KafkaClientLibrary;
 import dev.weir.compare.metrics.BenchmarkMetric;
 
 import org.jspecify.annotations.Nullable;
@@ -46,8 +48,9 @@ final class EverydayScenario implements Callable<Integer> {
     private static final List<EverydayLoad> WARM_UP_LOADS =
             List.of(EverydayLoad.BUSY, EverydayLoad.COMMITS, EverydayLoad.KEYED);
 
-    /// A cluster, and the durability of its topics.
-    private record Target(String name, SystemUnderTest system, boolean isFsync) {}
+    /// A cluster, the durability of its topics, and the clients.
+    private record Target(
+            String name, SystemUnderTest system, boolean isFsync, ClientLibrary clients) {}
 
     @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
 
@@ -70,6 +73,13 @@ final class EverydayScenario implements Callable<Integer> {
             names = "--with-replicated",
             description = "Also measure Weir with durability=replicated.")
     private boolean withReplicated;
+
+    @Option(
+            names = "--with-weir-client",
+            description =
+                    "Also measure Weir with its own Java client, under the name grpc. Run './mvnw"
+                            + " package' first.")
+    private boolean withWeirClient;
 
     @Option(
             names = "--node-warm-up-seconds",
@@ -108,16 +118,21 @@ final class EverydayScenario implements Callable<Integer> {
             throw new ComparisonException(
                     "use --seconds 1 or more, and no negative times or --iops");
         }
+        var weirClients = withWeirClient ? WeirClientLoader.load() : null;
         try (var session = new BenchmarkSession(common);
                 var limit = new IopsLimit()) {
             var device = BlockDevice.of(session.directory());
             var weir = session.startWeir(NODES);
             var reference = session.startReference(NODES, new KafkaBenchmarkOptions(), weir.tls());
             var targets = new ArrayList<Target>();
-            targets.add(new Target(weir.name(), weir, true));
+            var kafkaClients = new KafkaClientLibrary();
+            targets.add(new Target(weir.name(), weir, true, kafkaClients));
             targets.add(
                     new Target(
-                            reference.name(), reference, reference instanceof WeirSystemUnderTest));
+                            reference.name(),
+                            reference,
+                            reference instanceof WeirSystemUnderTest,
+                            kafkaClients));
             for (var target : targets) {
                 if (iops > 0) {
                     limit.apply(target.system().nodePids(), device, iops);
@@ -125,7 +140,11 @@ final class EverydayScenario implements Callable<Integer> {
                 warmUp(session, device, target);
             }
             if (withReplicated) {
-                targets.add(new Target("replicated", weir, false));
+                targets.add(new Target("replicated", weir, false, kafkaClients));
+            }
+            if (weirClients != null) {
+                targets.add(new Target("grpc", weir, true, weirClients));
+                warmUp(session, device, targets.getLast());
             }
             report(session, measureAll(session, device, targets), List.of(weir, reference));
         }
@@ -181,7 +200,8 @@ final class EverydayScenario implements Callable<Integer> {
                 new SystemUnderTest.TopicSpec(
                         topic, load.partitions(), NODES, NODES - 1, target.isFsync()));
         Map<BenchmarkMetric, Double> result;
-        try (var clients = new KafkaEverydayLoadGenerator(system.bootstrap(), topic, load)) {
+        try (var clients =
+                new EverydayLoadGenerator(target.clients(), system.bootstrap(), topic, load)) {
             clients.warmUp(warmUp);
             var writesBefore = device.writes();
             double cpuBefore = CpuTime.seconds(system.nodePids());

@@ -6,7 +6,7 @@ import java.util.Locale;
 
 /// Draws the median latencies of [EverydayResults] as horizontal bars on a logarithmic axis.
 final class LatencyChart {
-    private static final List<String> COLORS = List.of("#0b6bcb", "#c2570c", "#6b7280");
+    private static final List<String> COLORS = List.of("#0b6bcb", "#c2570c", "#6b7280", "#15803d");
     private static final int WIDTH = 760;
     private static final int TOP = 50;
     private static final int AXIS_X = 170;

@@ -3,33 +3,27 @@ package dev.weir.compare.load;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.weir.compare.clients.ClientLibrary;
+
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
-import org.apache.kafka.clients.consumer.ConsumerConfig;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerConfig;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.apache.kafka.common.serialization.ByteBufferDeserializer;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/// Runs an [EverydayLoad] with Kafka's clients. It runs in the harness's own process, so that the
-/// clients are compiled once and not in competition with the nodes during every run.
+/// Runs an [EverydayLoad]. It runs in the harness's own process, so that the clients are compiled
+/// once and not in competition with the nodes during every run.
 ///
 /// Latency lasts from the time at which a record is due until a consumer has it. Not thread-safe.
-public final class KafkaEverydayLoadGenerator implements AutoCloseable {
+public final class EverydayLoadGenerator implements AutoCloseable {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
     private static final long RECEIVE_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(2);
 
@@ -41,9 +35,8 @@ public final class KafkaEverydayLoadGenerator implements AutoCloseable {
     /// The source of all values: JSON, which compresses as application data does.
     private static final byte[] TEXT = jsonText();
 
-    private final String topic;
     private final EverydayLoad load;
-    private final List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
+    private final List<ClientLibrary.TopicProducer> producers = new ArrayList<>();
     private final List<CompletableFuture<Void>> consumers = new ArrayList<>();
     private final SplittableRandom random = new SplittableRandom(1);
     private final Histogram latencyMicros =
@@ -55,31 +48,22 @@ public final class KafkaEverydayLoadGenerator implements AutoCloseable {
 
     /// Connects the clients to a new topic, and waits until every group has read from every
     /// partition.
-    public KafkaEverydayLoadGenerator(String bootstrap, String topic, EverydayLoad load) {
-        this.topic = topic;
+    public EverydayLoadGenerator(
+            ClientLibrary clients, String bootstrap, String topic, EverydayLoad load) {
         this.load = load;
-        Map<String, Object> config =
-                Map.of(
-                        ProducerConfig.BOOTSTRAP_SERVERS_CONFIG,
-                        bootstrap,
-                        ProducerConfig.COMPRESSION_TYPE_CONFIG,
-                        load.compression());
         for (int i = 0; i < load.producers(); i++) {
-            producers.add(
-                    new KafkaProducer<>(
-                            config, new ByteArraySerializer(), new ByteArraySerializer()));
-            producers.getLast().partitionsFor(topic);
+            producers.add(clients.producer(bootstrap, topic, load.compression()));
         }
         for (; sent < load.partitions(); sent++) {
-            producers
-                    .getFirst()
-                    .send(new ProducerRecord<>(topic, (int) sent, null, value(System.nanoTime())));
+            producers.getFirst().sendToPartition((int) sent, value(System.nanoTime()));
         }
+        boolean autoCommits = !load.commitsAfterEachPoll();
         for (int i = 0; i < load.groups(); i++) {
             var group = topic + "-" + i;
             consumers.add(
                     CompletableFuture.runAsync(
-                            () -> consume(bootstrap, group), Thread.ofPlatform().daemon()::start));
+                            () -> consume(clients.consumer(bootstrap, topic, group, autoCommits)),
+                            Thread.ofPlatform().daemon()::start));
         }
         awaitReceived();
     }
@@ -132,9 +116,7 @@ public final class KafkaEverydayLoadGenerator implements AutoCloseable {
                 LockSupport.parkNanos(Math.max(dueNs - nowNs, PACING_NS));
             } else {
                 var key = ("customer-" + random.nextInt(KEYS)).getBytes(US_ASCII);
-                producers
-                        .get((int) (count++ % producers.size()))
-                        .send(new ProducerRecord<>(topic, key, value(dueNs)));
+                producers.get((int) (count++ % producers.size())).send(key, value(dueNs));
             }
         }
         sent += count;
@@ -147,35 +129,24 @@ public final class KafkaEverydayLoadGenerator implements AutoCloseable {
                 .array();
     }
 
-    private void consume(String bootstrap, String group) {
-        Map<String, Object> config =
-                Map.of(
-                        ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG,
-                        bootstrap,
-                        ConsumerConfig.GROUP_ID_CONFIG,
-                        group,
-                        ConsumerConfig.AUTO_OFFSET_RESET_CONFIG,
-                        "earliest",
-                        ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG,
-                        !load.commitsAfterEachPoll());
-        try (var consumer =
-                new KafkaConsumer<>(
-                        config, new ByteBufferDeserializer(), new ByteBufferDeserializer())) {
-            consumer.subscribe(List.of(topic));
+    private void consume(ClientLibrary.GroupConsumer consumer) {
+        try {
             while (!isStopping) {
-                var records = consumer.poll(POLL_TIMEOUT);
-                long nowNs = System.nanoTime();
-                for (var record : records) {
-                    long dueNs = record.value().getLong(record.value().position());
-                    if (dueNs - measuredFromNs >= 0) {
-                        latencyMicros.recordValue(TimeUnit.NANOSECONDS.toMicros(nowNs - dueNs));
-                    }
-                }
-                received.addAndGet(records.count());
-                if (load.commitsAfterEachPoll() && !records.isEmpty()) {
-                    consumer.commitSync();
+                int count = consumer.poll(POLL_TIMEOUT, this::recordLatency);
+                received.addAndGet(count);
+                if (load.commitsAfterEachPoll() && count > 0) {
+                    consumer.commit();
                 }
             }
+        } finally {
+            consumer.close();
+        }
+    }
+
+    private void recordLatency(ByteBuffer value) {
+        long dueNs = value.getLong(value.position());
+        if (dueNs - measuredFromNs >= 0) {
+            latencyMicros.recordValue(TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - dueNs));
         }
     }
 
@@ -195,7 +166,7 @@ public final class KafkaEverydayLoadGenerator implements AutoCloseable {
 
     @Override
     public void close() {
-        producers.forEach(KafkaProducer::close);
+        producers.forEach(ClientLibrary.TopicProducer::close);
         isStopping = true;
         consumers.forEach(CompletableFuture::join);
     }
