@@ -51,6 +51,28 @@ class LogCompactionTest {
     }
 
     @Test
+    void passDoesNotKeepReplacedSegmentsOpen() {
+        var log = new CompactedLogFixture(LogFixture.formatted(disk, Path.of("/other")).open());
+        for (var i = 0; i < 1_000; i++) {
+            log.put("k" + i / 2, "v");
+        }
+        log.flush();
+        var openBefore = disk.openFiles();
+        var pass = log.log.beginCompaction(1_000, 5_000, true, () -> true, _ -> {}).orElseThrow();
+
+        var steps = 0;
+        var peakOpenFiles = 0;
+        do {
+            pass.run();
+            steps++;
+            peakOpenFiles = Math.max(peakOpenFiles, disk.openFiles());
+        } while (log.log.complete(pass));
+
+        assertThat(steps).isGreaterThan(30);
+        assertThat(peakOpenFiles).isLessThan(Math.max(openBefore, disk.openFiles()) + 10);
+    }
+
+    @Test
     void maxLagCompactsTheActiveSegmentOfAnIdleLog() {
         useLags(0, 5_000);
         keyed.put("a", "1");

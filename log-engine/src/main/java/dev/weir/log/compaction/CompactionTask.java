@@ -42,7 +42,7 @@ public final class CompactionTask implements Runnable {
     /// The inputs of a compaction pass.
     ///
     /// @param segments consecutive sealed and durable segments in offset order, already retained;
-    ///   the task releases them when the pass ends
+    ///   the task releases each as soon as it has finished with it
     /// @param offsetMapBytes the memory for the [OffsetMap]
     /// @param segmentBytes the maximum size of a merged segment
     /// @param indexIntervalBytes the number of bytes between index entries
@@ -85,12 +85,14 @@ public final class CompactionTask implements Runnable {
     /// The leader epoch of the previous batch.
     private int leaderEpoch = -1;
 
+    /// The number of leading segments of the pass that have been released.
+    private int releasedCount;
+
     private long scannedEndOffset;
     private long removedRecords;
     private long changedBatches;
     private @Nullable PendingSwap pendingSwap;
     private @Nullable LogException failure;
-    private boolean isFinished;
     private boolean madeProgress;
     private volatile boolean isCancelled;
 
@@ -147,16 +149,23 @@ public final class CompactionTask implements Runnable {
             } finally {
                 if (last != null) {
                     last.cleaned().discard(files);
+                    releaseFirst(parameters.segments().indexOf(last.replaced().getLast()) + 1);
                 }
             }
             pendingSwap = isCancelled ? null : nextSwap();
         } catch (LogException e) {
             failure = e;
         } finally {
-            if (pendingSwap == null && !isFinished) {
-                isFinished = true;
-                parameters.segments().forEach(LogSegment::release);
+            if (pendingSwap == null) {
+                releaseFirst(parameters.segments().size());
             }
+        }
+    }
+
+    /// A replaced segment holds a file descriptor and its disk space until it is released.
+    private void releaseFirst(int count) {
+        while (releasedCount < count) {
+            parameters.segments().get(releasedCount++).release();
         }
     }
 
