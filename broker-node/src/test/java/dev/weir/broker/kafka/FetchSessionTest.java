@@ -176,6 +176,22 @@ class FetchSessionTest {
     }
 
     @Test
+    void onlyTheFirstBatchMayExceedMaxBytes() {
+        write(0, "x".repeat(600));
+        write(1, "y".repeat(600));
+
+        var first = send(request(0).setTopics(from(1, 0)).setMaxBytes(1_000));
+        session = first.sessionId();
+
+        assertThat(partitions(first))
+                .extracting(partition -> partition.records().sizeInBytes() > 0)
+                .containsExactly(true, false);
+        assertThat(partitions(next(List.of(at(0, 2)), 10_000)))
+                .extracting(PartitionData::partitionIndex)
+                .containsExactly(1);
+    }
+
+    @Test
     void rejectsWrongSessionEpochAndUnknownSession() {
         var skipped = request(epoch + 1).setSessionId(session);
         assertThat(send(skipped).errorCode()).isEqualTo(Errors.INVALID_FETCH_SESSION_EPOCH.code());

@@ -205,7 +205,12 @@ final class FetchSession {
         }
         if (outcome instanceof FetchOutcome.Data data) {
             cached.setBounds(data);
-            if (!inFlight.tryHold(cached, data)) {
+            if (inFlight.holdsRecords() && !inFlight.fits(cached, data.slice())) {
+                // Only the first batch of a response may exceed the size limits (KIP-74).
+                data.slice().release();
+                queue.addFirst(cached);
+                inFlight.markSizeLimitReached();
+            } else if (!inFlight.tryHold(cached, data)) {
                 queue.addFirst(cached);
                 awaitMemory(inFlight, queue, data.slice());
                 return;
@@ -279,8 +284,8 @@ final class FetchSession {
             inFlight.requireResponse();
         } else if (outcome instanceof FetchOutcome.Data data) {
             cached.setBounds(data);
-            boolean isComplete = cached.isFresh() && inFlight.accepts(data.slice());
-            if (!isComplete || !inFlight.tryHold(cached, data)) {
+            boolean canHold = cached.isFresh() && inFlight.accepts(cached, data.slice());
+            if (!canHold || !inFlight.tryHold(cached, data)) {
                 cached.observe(data.slice());
             }
         } else {
@@ -288,7 +293,7 @@ final class FetchSession {
         }
         if (inFlight.isSatisfied()) {
             // The records of partitions that are committed together share one response.
-            OutputCork.run(() -> serialExecutor.run(() -> readAgain(inFlight)));
+            OutputCork.runOrDefer(() -> serialExecutor.run(() -> readAgain(inFlight)));
         } else {
             await(cached);
         }

@@ -54,6 +54,7 @@ final class InFlightFetch {
 
     private long sentBytes;
     private boolean mustRespond;
+    private boolean isSizeLimitReached;
     private Stage stage = Stage.READING;
     private @Nullable Future<?> timer;
 
@@ -139,16 +140,26 @@ final class InFlightFetch {
     }
 
     /// Returns whether a slice that arrives during the wait completes the fetch, and fits in the
-    /// response as it is. Only the first slice may exceed the size limit.
-    boolean accepts(LogSlice slice) {
-        return holdsRecords()
-                ? slice.sizeBytes() <= remainingBytes()
-                : slice.sizeBytes() >= minBytes;
+    /// response as it is.
+    boolean accepts(CachedPartition partition, LogSlice slice) {
+        return fits(partition, slice) && (holdsRecords() || slice.sizeBytes() >= minBytes);
+    }
+
+    /// Returns whether a slice is within the size limits of the response and of its partition.
+    boolean fits(CachedPartition partition, LogSlice slice) {
+        return slice.sizeBytes() <= Math.min(remainingBytes(), partition.maxBytes());
+    }
+
+    /// Makes the fetch complete with the records that it holds, because the next batch does not
+    /// fit.
+    void markSizeLimitReached() {
+        isSizeLimitReached = true;
+        mustRespond = true;
     }
 
     /// Returns the number of bytes that may still be read for the response.
     int remainingBytes() {
-        return isMemoryFull() ? 0 : (int) Math.max(0, maxBytes - heldBytes);
+        return isSizeLimitReached || isMemoryFull() ? 0 : (int) Math.max(0, maxBytes - heldBytes);
     }
 
     /// Returns whether the memory limit of one response is reached. Many small slices can use much
