@@ -51,6 +51,8 @@ final class FetchStreamCall implements ClientResponseObserver<FetchRequest, Fetc
     /// Whether the stream has ended, after which nothing more is sent.
     private volatile boolean isEnded;
 
+    private volatile boolean hasResponded;
+
     /// The time of the last response or of the end of the last liveness probe.
     private volatile long lastReceivedNs = System.nanoTime();
 
@@ -76,6 +78,11 @@ final class FetchStreamCall implements ClientResponseObserver<FetchRequest, Fetc
     /// Returns the `System.nanoTime()` of the last response or probe. Thread-safe.
     long lastReceivedNs() {
         return lastReceivedNs;
+    }
+
+    /// Returns whether the node has sent a response on this stream. Thread-safe.
+    boolean hasResponded() {
+        return hasResponded;
     }
 
     /// Marks a liveness probe as started, or returns false if one is already in flight.
@@ -130,6 +137,7 @@ final class FetchStreamCall implements ClientResponseObserver<FetchRequest, Fetc
     @Override
     public void onNext(FetchResponse response) {
         lastReceivedNs = System.nanoTime();
+        hasResponded = true;
         events.add(new Event.Received(this, response));
     }
 

@@ -44,6 +44,7 @@ final class FetchSubscriptionManager {
     private final Map<TopicPartition, PartitionFetchState> assignments = new LinkedHashMap<>();
     private final Map<Integer, PartitionFetchState> byId = new HashMap<>();
     private final Map<String, FetchStreamCall> streamsByNode = new HashMap<>();
+    private final FetchStreamBackoff streamBackoff = new FetchStreamBackoff();
     private final AtomicBoolean hasReachabilityChanged = new AtomicBoolean();
     private final Runnable removeReachableListener;
     private final StaleLeaderDetector staleLeaders;
@@ -266,6 +267,11 @@ final class FetchSubscriptionManager {
             nodes.rotateFrom(stream.node());
         }
         streamsByNode.remove(stream.node(), stream);
+        if (stream.hasResponded()) {
+            streamBackoff.onServed(stream.node());
+        } else {
+            streamBackoff.onRefused(stream.node(), System.nanoTime());
+        }
         for (var assignment : assignments.values()) {
             if (assignment.stream() == stream) {
                 nodes.pendingAttempts().onFailure(assignment, failure);
@@ -381,6 +387,11 @@ final class FetchSubscriptionManager {
     }
 
     private void subscribeAt(String node, PartitionFetchState assignment, boolean isForwarded) {
+        long backoffMs = streamBackoff.remainingMs(node, System.nanoTime());
+        if (backoffMs > 0) {
+            assignment.postponeRetry(backoffMs);
+            return;
+        }
         var stream =
                 streamsByNode.computeIfAbsent(
                         node,
