@@ -48,7 +48,7 @@ public final class OutputCork {
 
     /// Runs `output` now, or later on this thread if that is inside [#forEach]. An object that is
     /// passed repeatedly while it is held runs once.
-    public static void run(Runnable output) {
+    public static void runOrDefer(Runnable output) {
         var cork = CURRENT.get();
         if (cork.isCorked) {
             cork.held.add(output);

@@ -63,6 +63,7 @@ public final class JournalQueue {
     private final Executor executor;
     private final UnaryOperator<List<FlushTicket>> journal;
     private final Timer timer;
+    private final Runnable startTask = this::startIfIdle;
 
     // Guarded by this.
     private List<QueuedFlush> queue = new ArrayList<>();
@@ -87,12 +88,18 @@ public final class JournalQueue {
     void add(FlushTicket ticket, Runnable onComplete, Runnable onRefused) {
         synchronized (this) {
             queue.add(new QueuedFlush(ticket, onComplete, onRefused));
-            if (isWriting) {
+        }
+        OutputCork.runOrDefer(startTask);
+    }
+
+    private void startIfIdle() {
+        synchronized (this) {
+            if (isWriting || queue.isEmpty()) {
                 return;
             }
             isWriting = true;
         }
-        OutputCork.run(() -> executor.execute(this::write));
+        executor.execute(this::write);
     }
 
     private void write() {

@@ -20,7 +20,7 @@ class OutputCorkTest {
                 Collections.nCopies(count, "item"),
                 _ -> {
                     itemCount++;
-                    OutputCork.run(send);
+                    OutputCork.runOrDefer(send);
                 });
     }
 
@@ -45,11 +45,12 @@ class OutputCorkTest {
                 () -> {
                     throw new IllegalStateException();
                 };
-        List<Runnable> items = List.of(() -> OutputCork.run(failure), () -> process(1), failure);
+        List<Runnable> items =
+                List.of(() -> OutputCork.runOrDefer(failure), () -> process(1), failure);
 
         assertThatThrownBy(() -> OutputCork.forEach(items, Runnable::run))
                 .isInstanceOf(IllegalStateException.class);
-        OutputCork.run(send);
+        OutputCork.runOrDefer(send);
 
         assertThat(sentAfterItems).containsExactly(1, 1);
     }

@@ -4,12 +4,14 @@ package dev.weir.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.FlushTicket;
+import dev.weir.mailbox.OutputCork;
 
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /// Tests how small flushes are grouped, spaced, and handled if the journal refuses them.
 class JournalQueueTest {
@@ -93,6 +95,18 @@ class JournalQueueTest {
         assertThat(timer.nowNs).isEqualTo(JournalQueue.MIN_INTERVAL_NS);
         flush("a");
         assertThat(timer.nowNs).isEqualTo(JournalQueue.MIN_INTERVAL_NS);
+    }
+
+    @Test
+    void deferredFlushDoesNotDelayOtherThreads() {
+        OutputCork.forEach(
+                List.of("a"),
+                name -> {
+                    flush(name);
+                    CompletableFuture.runAsync(() -> flush("b")).join();
+
+                    assertThat(events).contains("done b");
+                });
     }
 
     @Test

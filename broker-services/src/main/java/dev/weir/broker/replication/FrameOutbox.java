@@ -105,7 +105,7 @@ final class FrameOutbox {
         if (!accepted) {
             message.release();
         } else {
-            OutputCork.run(drainTask);
+            OutputCork.runOrDefer(drainTask);
         }
         return accepted;
     }

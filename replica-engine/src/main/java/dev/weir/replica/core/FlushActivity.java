@@ -1,25 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// The running and the recent flushes of a disk. Immutable.
+/// The running flushes of a disk, and its recent slow ones. Immutable.
 ///
-/// @param oldestMs the age of the oldest flush in progress; 0 if there is none
-/// @param recentCount the number of flushes that ended in the last [#WINDOW_MS]
-/// @param recentTotalMs the sum of their durations, which exceeds the window if they overlapped
-public record FlushActivity(long oldestMs, long recentCount, long recentTotalMs) {
+/// @param oldestRunningMs the age of the oldest flush in progress; 0 if there is none
+/// @param slowCount the number of flushes that took at least [#SLOW_MS] and ended in the last
+///   [#WINDOW_MS]
+/// @param slowMeanMs their mean duration; 0 if there are none
+/// @param slowBusyMs the time during which at least one of them was running
+public record FlushActivity(
+        long oldestRunningMs, long slowCount, long slowMeanMs, long slowBusyMs) {
     public static final long WINDOW_MS = 10_000;
 
-    public static final FlushActivity NONE = new FlushActivity(0, 0, 0);
+    /// Group commit keeps even a fast disk busy, so shorter flushes are not counted.
+    public static final long SLOW_MS = 20;
 
-    /// Returns the mean duration of the recent flushes; 0 if there are none.
-    public long recentMeanMs() {
-        return recentCount == 0 ? 0 : recentTotalMs / recentCount;
-    }
+    public static final FlushActivity NONE = new FlushActivity(0, 0, 0, 0);
 
-    /// Returns the oldest flush of two disks, and the recent flushes of the busier one.
+    /// Returns the oldest flush of two disks, and the slow flushes of the busier one.
     public FlushActivity max(FlushActivity other) {
-        var busier = recentTotalMs >= other.recentTotalMs ? this : other;
+        var busier = slowBusyMs >= other.slowBusyMs ? this : other;
         return new FlushActivity(
-                Math.max(oldestMs, other.oldestMs), busier.recentCount, busier.recentTotalMs);
+                Math.max(oldestRunningMs, other.oldestRunningMs),
+                busier.slowCount,
+                busier.slowMeanMs,
+                busier.slowBusyMs);
     }
 }

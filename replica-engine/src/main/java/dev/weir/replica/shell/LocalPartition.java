@@ -432,7 +432,7 @@ public final class LocalPartition implements Partition {
     }
 
     /// Returns whether the partition has a timeout or a retry pending. Thread-safe.
-    public boolean needsTick() {
+    public boolean wantsTicks() {
         return processor.wantsTicks();
     }
 

@@ -222,7 +222,7 @@ public final class DataDirectories implements AutoCloseable {
     /// Returns the age of the oldest running flush in milliseconds, or 0 if there is none.
     public long oldestFlushMs() {
         return directories.stream()
-                .mapToLong(directory -> directory.flushTimes().oldestMs())
+                .mapToLong(directory -> directory.flushTimes().oldestRunningMs())
                 .max()
                 .orElse(0);
     }

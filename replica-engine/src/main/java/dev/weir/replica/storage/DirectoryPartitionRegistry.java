@@ -623,7 +623,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     /// Queues a tick for each partition that needs one.
     void tick() {
-        var due = openPartitions().stream().filter(LocalPartition::needsTick).toList();
+        var due = openPartitions().stream().filter(LocalPartition::wantsTicks).toList();
         if (due.isEmpty() || !isTickQueued.compareAndSet(false, true)) {
             return;
         }

@@ -18,15 +18,19 @@ public final class FlushLatencyTracker {
     private final Set<Flush> inFlight = ConcurrentHashMap.newKeySet();
     private volatile LongConsumer observer = _ -> {};
 
-    /// The flushes that ended in each recent second, oldest first. Guarded by itself.
+    /// The slow flushes that ended in each recent second, oldest first. Guarded by itself.
     private final ArrayDeque<Second> recent = new ArrayDeque<>();
 
     private final LongSupplier clockNs;
 
-    private record Second(long startNs, long count, long totalNs) {}
+    /// The end of the last slow flush. Guarded by `recent`.
+    private long lastSlowEndNs;
+
+    private record Second(long startNs, long count, long totalNs, long busyNs) {}
 
     FlushLatencyTracker(LongSupplier clockNs) {
         this.clockNs = clockNs;
+        this.lastSlowEndNs = clockNs.getAsLong();
     }
 
     private record Flush(long startedNs, Object identity) {}
@@ -38,7 +42,7 @@ public final class FlushLatencyTracker {
     }
 
     /// Returns the age of the oldest running flush in milliseconds, or 0 if there is none.
-    public long oldestMs() {
+    public long oldestRunningMs() {
         long now = clockNs.getAsLong();
         long oldestNs = 0;
         for (var flush : inFlight) {
@@ -51,24 +55,42 @@ public final class FlushLatencyTracker {
     public FlushActivity activity() {
         synchronized (recent) {
             expire(clockNs.getAsLong());
+            long count = recent.stream().mapToLong(Second::count).sum();
             return new FlushActivity(
-                    oldestMs(),
-                    recent.stream().mapToLong(Second::count).sum(),
-                    recent.stream().mapToLong(Second::totalNs).sum() / 1_000_000);
+                    oldestRunningMs(),
+                    count,
+                    recent.stream().mapToLong(Second::totalNs).sum()
+                            / Math.max(1, count)
+                            / 1_000_000,
+                    recent.stream().mapToLong(Second::busyNs).sum() / 1_000_000);
         }
     }
 
     private void record(long durationNs) {
+        if (durationNs >= FlushActivity.SLOW_MS * 1_000_000) {
+            recordSlow(durationNs);
+        }
+        observer.accept(durationNs);
+    }
+
+    private void recordSlow(long durationNs) {
         synchronized (recent) {
             long nowNs = clockNs.getAsLong();
             expire(nowNs);
+            // Time that overlaps with the previous slow flush has been counted already.
+            long busyNs = Math.min(durationNs, nowNs - lastSlowEndNs);
+            lastSlowEndNs = nowNs;
             var last =
                     recent.isEmpty() || nowNs - recent.getLast().startNs >= 1_000_000_000
-                            ? new Second(nowNs, 0, 0)
+                            ? new Second(nowNs, 0, 0, 0)
                             : recent.removeLast();
-            recent.add(new Second(last.startNs, last.count + 1, last.totalNs + durationNs));
+            recent.add(
+                    new Second(
+                            last.startNs,
+                            last.count + 1,
+                            last.totalNs + durationNs,
+                            last.busyNs + busyNs));
         }
-        observer.accept(durationNs);
     }
 
     private void expire(long nowNs) {

@@ -16,10 +16,18 @@ class FlushActivityTest {
         for (int i = 0; i < 1_000; i++) {
             tracker.run(() -> nowMs += 50);
         }
-        assertThat(tracker.activity()).isEqualTo(new FlushActivity(0, 200, 10_000));
+        assertThat(tracker.activity()).isEqualTo(new FlushActivity(0, 200, 50, 10_000));
 
         nowMs += FlushActivity.WINDOW_MS;
 
         assertThat(tracker.activity()).isEqualTo(FlushActivity.NONE);
+    }
+
+    @Test
+    void countsOverlappingFlushesOnceAndFastFlushesNever() {
+        tracker.run(() -> tracker.run(() -> nowMs += 50));
+        tracker.run(() -> nowMs += FlushActivity.SLOW_MS - 1);
+
+        assertThat(tracker.activity()).isEqualTo(new FlushActivity(0, 2, 50, 50));
     }
 }

@@ -21,10 +21,6 @@ public final class PartitionFindings {
     /// this long is reported.
     static final long COMMIT_DELAY_THRESHOLD_MS = 500;
 
-    /// Group commit keeps even a fast disk busy, so a busy disk is reported only if its flushes
-    /// take at least this long on average.
-    private static final long SLOW_FLUSH_MS = 20;
-
     /// Fewer flushes indicate a stall and not a lack of capacity.
     private static final int MIN_SLOW_FLUSHES = 10;
 
@@ -152,22 +148,21 @@ public final class PartitionFindings {
     }
 
     private static boolean isSaturated(FlushActivity flushes) {
-        return flushes.recentCount() >= MIN_SLOW_FLUSHES
-                && flushes.recentMeanMs() >= SLOW_FLUSH_MS
-                && flushes.recentTotalMs() >= FlushActivity.WINDOW_MS * 3 / 4;
+        return flushes.slowCount() >= MIN_SLOW_FLUSHES
+                && flushes.slowBusyMs() >= FlushActivity.WINDOW_MS * 3 / 4;
     }
 
     private static Finding diskSaturated(int leader, FlushActivity flushes) {
         return Finding.of(
                         FindingCode.DISK_SATURATED,
                         List.of(leader),
-                        "a disk of the leader, node %d, is a bottleneck: in the last %s, its %s flushes took %s on average"
+                        "a disk of the leader, node %d, is a bottleneck: in the last %s, %s slow flushes took %s on average"
                                 .formatted(
                                         leader,
                                         FindingText.roundedDuration(FlushActivity.WINDOW_MS),
-                                        FindingText.count(flushes.recentCount()),
-                                        FindingText.duration(flushes.recentMeanMs())))
-                .withMeasure(Measure.DURATION_MS, flushes.recentMeanMs())
+                                        FindingText.count(flushes.slowCount()),
+                                        FindingText.duration(flushes.slowMeanMs())))
+                .withMeasure(Measure.DURATION_MS, flushes.slowMeanMs())
                 .withAdvice(
                         "compare the output of 'iostat -x' on that node with the volume's IOPS and"
                                 + " throughput limits; raise the limit that is reached, or enable"
@@ -305,7 +300,7 @@ public final class PartitionFindings {
         }
         for (var replica : report.replicas()) {
             boolean isLeader = facts.state().isLedBy(replica.nodeId());
-            long delayMs = isLeader ? available.flushes().oldestMs() : replica.lagMs();
+            long delayMs = isLeader ? available.flushes().oldestRunningMs() : replica.lagMs();
             if (delayMs >= COMMIT_DELAY_THRESHOLD_MS
                     && isAwaited(replica, report, report.highWatermark())) {
                 var finding =

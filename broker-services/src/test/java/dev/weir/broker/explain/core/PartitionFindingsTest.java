@@ -57,19 +57,20 @@ class PartitionFindingsTest {
 
     @Test
     void reportsADiskThatIsBothBusyAndSlow() {
-        scenario.flushes = new FlushActivity(10, 200, 9_000);
+        scenario.flushes = new FlushActivity(10, 200, 45, 9_000);
 
         assertThat(onlyFinding().code()).isEqualTo(FindingCode.DISK_SATURATED);
-        assertThat(onlyFinding().cause()).contains("node 1", "200 flushes took 45 ms on average");
+        assertThat(onlyFinding().cause())
+                .contains("node 1", "200 slow flushes took 45 ms on average");
     }
 
     @Test
     void fastOrMostlyIdleDiskOrASingleStallIsNoBottleneck() {
         for (var flushes :
                 List.of(
-                        new FlushActivity(0, 5_000, 10_000),
-                        new FlushActivity(0, 20, 1_000),
-                        new FlushActivity(0, 1, 9_000))) {
+                        new FlushActivity(0, 0, 0, 0),
+                        new FlushActivity(0, 200, 50, 1_000),
+                        new FlushActivity(0, 1, 9_000, 9_000))) {
             scenario.flushes = flushes;
 
             assertThat(onlyFinding().code()).as("%s", flushes).isEqualTo(FindingCode.HEALTHY);
@@ -339,7 +340,7 @@ class PartitionFindingsTest {
     @Test
     void reportsLeaderDiskAsDelayingCommit() {
         scenario.highWatermark = 60;
-        scenario.flushes = new FlushActivity(4_000, 0, 0);
+        scenario.flushes = new FlushActivity(4_000, 0, 0, 0);
         scenario.replicaAt(1, 100, 60, 0);
         scenario.replicaAt(2, 100, 0);
 
