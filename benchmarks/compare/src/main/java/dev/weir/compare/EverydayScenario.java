@@ -70,6 +70,15 @@ final class EverydayScenario implements Callable<Integer> {
     private int iops;
 
     @Option(
+            names = "--unlimited-loads",
+            paramLabel = "LOAD",
+            split = ",",
+            description =
+                    "Afterwards, lift the limit of --iops and run these loads on the same"
+                        + " clusters.")
+    private List<EverydayLoad> unlimitedLoads = new ArrayList<>();
+
+    @Option(
             names = "--with-replicated",
             description = "Also measure Weir with durability=replicated.")
     private boolean withReplicated;
@@ -146,7 +155,15 @@ final class EverydayScenario implements Callable<Integer> {
                 targets.add(new Target("grpc", weir, true, weirClients));
                 warmUp(session, device, targets.getLast());
             }
-            report(session, measureAll(session, device, targets), List.of(weir, reference));
+            var results =
+                    measureAll(
+                            session,
+                            device,
+                            targets,
+                            loads == null ? List.of(EverydayLoad.values()) : loads);
+            limit.lift();
+            var unlimitedResults = measureAll(session, device, targets, unlimitedLoads);
+            report(session, results, unlimitedResults, List.of(weir, reference));
         }
         return 0;
     }
@@ -161,10 +178,13 @@ final class EverydayScenario implements Callable<Integer> {
 
     /// Rotates the order of the targets, so that drift in the machine's speed affects all equally.
     private EverydayResults measureAll(
-            BenchmarkSession session, BlockDevice device, List<Target> targets) {
+            BenchmarkSession session,
+            BlockDevice device,
+            List<Target> targets,
+            List<EverydayLoad> selected) {
         var results = new EverydayResults(targets.stream().map(Target::name).toList());
         var order = new ArrayList<>(targets);
-        for (var load : loads == null ? List.of(EverydayLoad.values()) : loads) {
+        for (var load : selected) {
             for (int round = 1; round <= common.runs; round++) {
                 for (var target : order) {
                     WaitUtils.settle(common.settleMs);
@@ -231,9 +251,16 @@ final class EverydayScenario implements Callable<Integer> {
     }
 
     private void report(
-            BenchmarkSession session, EverydayResults results, List<SystemUnderTest> systems)
+            BenchmarkSession session,
+            EverydayResults results,
+            EverydayResults unlimitedResults,
+            List<SystemUnderTest> systems)
             throws IOException {
         session.print(results.table());
+        if (!unlimitedLoads.isEmpty()) {
+            session.print(List.of("", "Without a limit:"));
+            session.print(unlimitedResults.table());
+        }
         session.print(systems.stream().map(SystemUnderTest::describe).toList());
         var json = new LinkedHashMap<String, Object>();
         json.put("scenario", "everyday");
@@ -253,6 +280,7 @@ final class EverydayScenario implements Callable<Integer> {
         json.put("machine", MachineInfo.describe(session.directory()));
         systems.forEach(system -> json.put(system.name(), system.describe()));
         json.put("loads", results.toMap());
+        json.put("unlimitedLoads", unlimitedResults.toMap());
         json.put("verified", true);
         session.printJson(json);
         if (chartFile != null) {

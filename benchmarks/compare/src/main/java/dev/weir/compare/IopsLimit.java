@@ -50,6 +50,11 @@ final class IopsLimit implements AutoCloseable {
 
     @Override
     public void close() {
+        lift();
+    }
+
+    /// Removes the limit from all processes.
+    void lift() {
         try {
             for (var group : groups) {
                 for (var pid : Files.readAllLines(group.resolve("cgroup.procs"))) {
@@ -57,6 +62,7 @@ final class IopsLimit implements AutoCloseable {
                 }
                 Files.delete(group);
             }
+            groups.clear();
         } catch (IOException e) {
             throw new ComparisonException("cannot remove the control groups " + groups, e);
         }
