@@ -122,6 +122,19 @@ class JournalTest {
     }
 
     @Test
+    void logFlushesItsOwnFileWhileNoOtherLogUsesTheJournal() {
+        start(CONFIG.withJournal(new JournalConfig(BLOCK_BYTES, CHUNK_BYTES, 128)), 2);
+        var first = logs.subList(0, 1);
+        IntStream.range(0, 1_000).forEach(_ -> assertThat(appendAndFlush(first)).isZero());
+
+        assertThat(appendAndFlush(first)).as("flushes of the only writer's own file").isOne();
+        assertThat(appendAndFlush(logs.subList(1, 2))).isZero();
+        assertThat(appendAndFlush(first)).as("after another log has written").isZero();
+
+        assertThat(open(reopen(afterPowerLoss()), 0).logEndOffset()).isEqualTo(1_003);
+    }
+
+    @Test
     void largeAppendAndNewEpochFlushTheLogsOwnFiles() {
         startWithFrames(1);
         var log = logs.getFirst();

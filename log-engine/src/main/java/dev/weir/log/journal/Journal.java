@@ -57,6 +57,7 @@ public final class Journal {
 
     // Guarded by writeLock.
     private final ReentrantLock writeLock = new ReentrantLock();
+    private final JournalBypass bypass = new JournalBypass();
     private @Nullable ByteBuffer frameBuffer;
     private boolean isWritable = true;
     private long retryAtRefusedEntries;
@@ -190,6 +191,7 @@ public final class Journal {
             int bytes = target.append(frame, contents.nextSequence());
             if (bytes > 0) {
                 contents.onFrame(entries, bytes);
+                entries.forEach(bypass::onEntry);
             }
             return bytes > 0;
         } catch (LogException e) {

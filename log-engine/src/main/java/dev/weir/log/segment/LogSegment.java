@@ -69,6 +69,8 @@ public final class LogSegment {
     // Set before the segment is published; null unless it was created as an active segment.
     private @Nullable SegmentPreallocator preallocator;
 
+    private volatile boolean isJournalBypassed;
+
     // Used only by the log's writer.
     private long writtenBytes;
     private int durableBytes;
@@ -311,7 +313,7 @@ public final class LogSegment {
         sizeBytes = newSize;
         endOffset = newEndOffset;
         // Zeros make only a flush of this file cheaper. A small flush goes to the journal.
-        current.afterWrite(bytes, newSize, unflushedBytes() > context.maxJournalEntryBytes());
+        current.afterWrite(bytes, newSize, unflushedBytes() > maxJournalEntryBytes());
     }
 
     /// Seals the segment, so that it accepts no more appends. Unused preallocated space is trimmed
@@ -475,7 +477,16 @@ public final class LogSegment {
                 && !entryDirty
                 && !sidecarDirty
                 && unflushedBytes() > 0
-                && unflushedBytes() <= context.maxJournalEntryBytes();
+                && unflushedBytes() <= maxJournalEntryBytes();
+    }
+
+    private int maxJournalEntryBytes() {
+        return isJournalBypassed ? 0 : context.maxJournalEntryBytes();
+    }
+
+    /// Sets whether small flushes, too, use the segment's own file. Thread-safe.
+    public void setJournalBypassed(boolean isBypassed) {
+        isJournalBypassed = isBypassed;
     }
 
     /// Applies a flush that the journal has made durable. Must not be called if the log was
