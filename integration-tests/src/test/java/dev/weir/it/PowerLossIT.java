@@ -17,6 +17,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -28,8 +29,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /// Repeatedly cuts the power of one, two or all three nodes while clients write, and checks that no
-/// acknowledged record is lost. `-Dweir.it.cuts=200` increases the number of power losses, and
-/// `-Dweir.it.partitions=100` that of the partitions.
+/// acknowledged record is lost. `-Dweir.it.cuts=200` increases the number of power losses,
+/// `-Dweir.it.partitions=100` that of the partitions, and `-Dweir.it.rate=2000` that of the records
+/// per second. `-Dweir.it.seed=N` chooses other times and nodes.
 @Tag("faults")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class PowerLossIT {
@@ -40,6 +42,10 @@ class PowerLossIT {
     private static final int POWER_LOSSES_PER_TOPIC = 10;
 
     private static final int PARTITIONS = Integer.getInteger("weir.it.partitions", 3);
+
+    private static final Duration RECORD_INTERVAL =
+            Duration.ofSeconds(1).dividedBy(Integer.getInteger("weir.it.rate", 250));
+
     private static final int RECORDS_BEFORE = 100;
     private static final long MAX_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(300);
 
@@ -50,7 +56,7 @@ class PowerLossIT {
     private static final ValueLayout.OfInt LENGTH =
             ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
 
-    private final Random random = new Random(11);
+    private final Random random = new Random(Long.getLong("weir.it.seed", 11));
 
     /// The number of power losses that discarded data that was written but not flushed.
     private int lossesOfUnflushedData;
@@ -66,15 +72,23 @@ class PowerLossIT {
             for (var round = 0; needsMorePowerLosses(round); round += POWER_LOSSES_PER_TOPIC) {
                 var topic = "cut-" + round;
                 cluster.createTopic(client, topic, PARTITIONS);
-                try (var load = VerifiableWorkload.start(topic, PARTITIONS, cluster.connection())) {
+                var pace =
+                        new VerifiableWorkload.Pace(
+                                1, RECORD_INTERVAL, AwaitCondition.DEFAULT_TIMEOUT);
+                try (var load =
+                        VerifiableWorkload.start(topic, PARTITIONS, pace, cluster.connection())) {
                     for (var i = 0; i < POWER_LOSSES_PER_TOPIC; i++) {
-                        cutPowerOnce(machines, cluster, load);
+                        cutPowerOnce(
+                                machines,
+                                i % 2 == 0 ? allNodes(cluster) : someNodes(cluster),
+                                load);
                         cluster.awaitInSync(client, topic);
                     }
                     load.awaitMore(RECORDS_BEFORE);
                     load.stopAndVerify();
                     acknowledged += load.acknowledged();
                 }
+                client.admin().deleteTopic(topic);
                 System.out.printf(
                         "%d power losses, %d of all nodes at once, %d discarded unflushed data; all"
                                 + " %d acknowledged records survived%n",
@@ -97,10 +111,11 @@ class PowerLossIT {
     }
 
     private void cutPowerOnce(
-            PowerLossEnvironment machines, ProcessCluster cluster, VerifiableWorkload load) {
+            PowerLossEnvironment machines,
+            List<ClusterNodeProcess> nodes,
+            VerifiableWorkload load) {
         load.awaitMore(RECORDS_BEFORE);
         LockSupport.parkNanos(random.nextLong(MAX_DELAY_NS));
-        var nodes = chooseNodes(cluster);
         Map<Path, Long> written;
         try (var arena = Arena.ofShared()) {
             // After the disk fails, the written data in the page cache is readable only through a
@@ -121,13 +136,14 @@ class PowerLossIT {
         nodes.forEach(ClusterNodeProcess::awaitReady);
     }
 
-    /// Chooses all nodes half of the time, and otherwise one or two.
-    private List<ClusterNodeProcess> chooseNodes(ProcessCluster cluster) {
+    private List<ClusterNodeProcess> allNodes(ProcessCluster cluster) {
+        fullClusterLosses++;
+        return List.copyOf(cluster.nodes());
+    }
+
+    /// Chooses one or two nodes.
+    private List<ClusterNodeProcess> someNodes(ProcessCluster cluster) {
         var nodes = new ArrayList<>(cluster.nodes());
-        if (random.nextBoolean()) {
-            fullClusterLosses++;
-            return nodes;
-        }
         Collections.shuffle(nodes, random);
         return nodes.subList(0, 1 + random.nextInt(2));
     }

@@ -109,7 +109,13 @@ final class VerifiableWorkload implements AutoCloseable {
     /// direct routing also gets a reader in every rack. Returns once records are being
     /// acknowledged.
     static VerifiableWorkload start(String topic, int partitions, ConnectionConfig... connections) {
-        var load = new VerifiableWorkload(topic, partitions, connections[0], Pace.DEFAULT);
+        return start(topic, partitions, Pace.DEFAULT, connections);
+    }
+
+    /// Like [#start(String, int, ConnectionConfig...)], at the given pace.
+    static VerifiableWorkload start(
+            String topic, int partitions, Pace pace, ConnectionConfig... connections) {
+        var load = new VerifiableWorkload(topic, partitions, connections[0], pace);
         for (var connection : connections) {
             var client = WeirWorkloadClient.connect(connection, Compression.NONE);
             load.addProducer(client);
