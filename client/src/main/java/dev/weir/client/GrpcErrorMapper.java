@@ -52,8 +52,7 @@ final class GrpcErrorMapper {
             // transit.
             case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL ->
                     new ClientException.Unreachable(
-                            code + ": " + io.grpc.Status.fromThrowable(failure).getDescription(),
-                            failure);
+                            describe(io.grpc.Status.fromThrowable(failure)), failure);
             default ->
                     new ClientException.Rejected(
                             code,
@@ -62,6 +61,18 @@ final class GrpcErrorMapper {
                             Map.of(),
                             Optional.empty());
         };
+    }
+
+    /// Describes a transport failure. For an I/O error, gRPC's own description is only "io
+    /// exception"; the address and the cause are in the exception.
+    private static String describe(io.grpc.Status status) {
+        var cause = status.getCause();
+        var isGeneric = "io exception".equals(status.getDescription());
+        return status.getCode()
+                + ": "
+                + (isGeneric && cause != null && cause.getMessage() != null
+                        ? cause.getMessage()
+                        : status.getDescription());
     }
 
     /// Returns the `LinkageError` among the causes of a failure, or `null` if there is none. It

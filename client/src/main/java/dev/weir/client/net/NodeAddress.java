@@ -2,6 +2,8 @@
 package dev.weir.client.net;
 
 import io.grpc.ChannelCredentials;
+import io.grpc.LoadBalancerRegistry;
+import io.grpc.internal.PickFirstLoadBalancerProvider;
 import io.grpc.netty.NettyChannelBuilder;
 
 import java.net.URI;
@@ -40,12 +42,22 @@ public record NodeAddress(String host, int port) {
     /// fails, so that it finds a node that restarts with a different IP address.
     public NettyChannelBuilder channelBuilder(ChannelCredentials credentials) {
         NodeNameResolverProvider.register();
+        registerDefaultLoadBalancer();
         try {
             var target = new URI(NodeNameResolverProvider.SCHEME, "", "/" + this, null);
             return NettyChannelBuilder.forTarget(target.toString(), credentials);
         } catch (URISyntaxException e) {
             throw new IllegalArgumentException(
                     "'" + this + "' is not a valid connection target", e);
+        }
+    }
+
+    /// gRPC finds its default load balancer through a service file that two of its jars contain. A
+    /// shaded jar keeps only one of them, unless it is configured to merge them.
+    private static void registerDefaultLoadBalancer() {
+        var registry = LoadBalancerRegistry.getDefaultRegistry();
+        if (registry.getProvider("pick_first") == null) {
+            registry.register(new PickFirstLoadBalancerProvider());
         }
     }
 
