@@ -57,6 +57,9 @@ else
         --plugin=protoc-gen-grpc_python="$(command -v grpc_python_plugin)" $sources
 fi
 
-command -v npm >/dev/null || fail "npm was not found" "install Node.js 20 or newer"
+if ! command -v npm >/dev/null; then
+    echo "The Python examples are ready. The Node.js examples need Node.js 20 or newer: install it and run this again." >&2
+    exit 0
+fi
 cd node
 npm ls >/dev/null 2>&1 || npm ci --no-audit --no-fund
