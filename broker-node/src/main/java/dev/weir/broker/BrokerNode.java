@@ -23,6 +23,7 @@ import dev.weir.broker.lifecycle.RegistrationException;
 import dev.weir.broker.lifecycle.StallMonitor;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleSettings;
+import dev.weir.broker.limits.NodeProbes;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.logging.Logging;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
@@ -321,7 +322,13 @@ public final class BrokerNode implements AutoCloseable {
         if (senders != null) {
             internal.replaceAll(service -> ServerInterceptors.intercept(service, senders));
         }
-        listen(loops, internal, services, authentication, stallMonitor);
+        listen(
+                loops,
+                internal,
+                services,
+                authentication,
+                new NodeProbes(
+                        config.nodeId(), state, stallMonitor::areEventLoopsStalled, source::image));
         membership = join(data, retention, metadata, stallMonitor, requests);
         var _ = membership.live().thenRun(this::onReady);
     }
@@ -338,14 +345,14 @@ public final class BrokerNode implements AutoCloseable {
             List<ServerServiceDefinition> internalServices,
             ServiceWiring clientServices,
             AuthenticationService authentication,
-            StallMonitor stallMonitor) {
+            NodeProbes probes) {
         var listeners =
                 new NodeListeners(config, loops, state, authentication, metrics, tls, audit);
         shutdown.add(
                 Component.INTERNAL_LISTENER,
                 listeners.openInternalListener(internalServices, clientServices)::close);
         listeners
-                .openMetricsEndpoint(clientServices.access(), stallMonitor::areEventLoopsStalled)
+                .openMetricsEndpoint(clientServices.access(), probes)
                 .ifPresent(endpoint -> shutdown.add(Component.METRICS_ENDPOINT, endpoint::close));
         var console = listeners.openConsole(clientServices);
         console.ifPresent(opened -> shutdown.add(Component.CONSOLE, opened::close));
@@ -353,6 +360,8 @@ public final class BrokerNode implements AutoCloseable {
                 listeners.openClientListener(
                         clientServices, console.map(EmbeddedConsole::server).orElse(null));
         shutdown.add(Component.LISTENER, server::close);
+        server.serveProbes(probes);
+        probes.onListenersOpen();
     }
 
     /// Logs a warning if the data directory turns out to be an older copy. The subscription ends

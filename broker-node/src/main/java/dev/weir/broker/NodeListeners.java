@@ -13,6 +13,7 @@ import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.ListenerSetup;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
 import dev.weir.broker.grpc.ResponseSizeLimiter;
+import dev.weir.broker.limits.NodeProbes;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.ConnectionRefusals;
 import dev.weir.broker.metrics.MetricsEndpoint;
@@ -36,7 +37,6 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 
 /// Opens a node's network listeners: client, internal, console and metrics. If an address cannot be
 /// bound, throws a [BrokerStartException] that names its configuration key.
@@ -159,9 +159,7 @@ record NodeListeners(
     }
 
     /// Opens the Prometheus endpoint. Returns empty if `metrics.address` is not set.
-    ///
-    /// @param isStalled whether the node cannot serve requests although it has started
-    Optional<HttpListener> openMetricsEndpoint(AccessControl access, BooleanSupplier isStalled) {
+    Optional<HttpListener> openMetricsEndpoint(AccessControl access, NodeProbes probes) {
         var address = config.metricsAddress();
         if (address == null) {
             return Optional.empty();
@@ -170,9 +168,7 @@ record NodeListeners(
             var endpoint =
                     new MetricsEndpoint(
                             metrics,
-                            () ->
-                                    state.stage() == NodeReadiness.Stage.READY
-                                            && !isStalled.getAsBoolean(),
+                            probes,
                             new MetricsGate(
                                     EmbeddedConsole.originValidator(config, address),
                                     authentication,

@@ -62,15 +62,17 @@ public final class ThreeNodeCluster implements AutoCloseable {
     }
 
     private BrokerNode launch(BrokerConfig config) {
-        var node =
-                BrokerNode.launch(
-                        config,
-                        (reason, _) -> halts.add(reason),
-                        remote -> authenticator.authenticate(remote),
-                        (caller, action) ->
-                                authorizers.apply(config.nodeId()).allows(caller, action));
+        var node = launchWithoutWaiting(config);
         node.awaitReady();
         return node;
+    }
+
+    private BrokerNode launchWithoutWaiting(BrokerConfig config) {
+        return BrokerNode.launch(
+                config,
+                (reason, _) -> halts.add(reason),
+                remote -> authenticator.authenticate(remote),
+                (caller, action) -> authorizers.apply(config.nodeId()).allows(caller, action));
     }
 
     /// Formats three nodes without starting them.
@@ -153,6 +155,11 @@ public final class ThreeNodeCluster implements AutoCloseable {
     /// Starts one node and waits until it is ready.
     public void start(int id) {
         running.put(id, startAsync(id).join());
+    }
+
+    /// Starts one node, and returns once its listeners are open.
+    void startWithoutWaiting(int id) {
+        running.put(id, launchWithoutWaiting(configs.get(id)));
     }
 
     private CompletableFuture<BrokerNode> startAsync(int id) {

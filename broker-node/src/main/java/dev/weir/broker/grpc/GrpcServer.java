@@ -2,6 +2,7 @@
 package dev.weir.broker.grpc;
 
 import dev.weir.broker.config.Listener;
+import dev.weir.broker.limits.NodeProbes;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.ConnectionRefusals;
 import dev.weir.broker.metrics.NodeMetrics;
@@ -14,9 +15,7 @@ import io.grpc.BindableService;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.NettyServerBuilder;
-import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelOption;
 
@@ -69,7 +68,7 @@ public final class GrpcServer implements AutoCloseable {
     private static final org.slf4j.Logger LOG = LoggerFactory.getLogger(GrpcServer.class);
 
     private final Server server;
-    private final HealthStatusManager health;
+    private final NodeHealthService health;
     private final ListenerSetup setup;
 
     /// The kind of peer that a listener serves.
@@ -100,7 +99,7 @@ public final class GrpcServer implements AutoCloseable {
             AuthenticationService authentication,
             UUID clusterId) {}
 
-    private GrpcServer(Server server, HealthStatusManager health, ListenerSetup setup) {
+    private GrpcServer(Server server, NodeHealthService health, ListenerSetup setup) {
         this.setup = setup;
         this.server = server;
         this.health = health;
@@ -138,8 +137,7 @@ public final class GrpcServer implements AutoCloseable {
             NodeMetrics metrics,
             ListenerSetup setup)
             throws IOException {
-        var health = new HealthStatusManager();
-        health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
+        var health = new NodeHealthService();
         var http2 = LargeHttp2Frames.wrap(InsecureServerCredentials.create());
         var builder =
                 NettyServerBuilder.forAddress(
@@ -165,7 +163,7 @@ public final class GrpcServer implements AutoCloseable {
                                         listener.authentication()::anonymousPrincipal,
                                         listener.peerType() == PeerType.NODES))
                         .addTransportFilter(connectionLimiter(listener, metrics))
-                        .addService(health.getHealthService())
+                        .addService(health)
                         .addService(ProtoReflectionServiceV1.newInstance())
                         .addService(legacyReflection());
         if (listener.peerType() == PeerType.CLIENTS) {
@@ -234,14 +232,17 @@ public final class GrpcServer implements AutoCloseable {
 
     /// Sets the status that the gRPC health service reports.
     public void setServing(boolean isServing) {
-        health.setStatus(
-                HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
-                isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
+        health.setServing(isServing);
+    }
+
+    /// Makes the gRPC health service answer the node's probes.
+    public void serveProbes(NodeProbes probes) {
+        health.setProbes(probes);
     }
 
     /// Stops accepting calls, waits up to `graceMs` for those in progress, and cancels the rest.
     public void stop(long graceMs) {
-        health.enterTerminalState();
+        health.stopServing();
         server.shutdown();
         if (!awaitTermination(graceMs)) {
             if (graceMs > 0) {

@@ -18,12 +18,13 @@ final class MetricsDocGenerator {
 
                 ## Endpoints
 
-                If `metrics.address` is set in the node's [configuration](configuration.md), the node serves two HTTP endpoints.
+                If `metrics.address` is set in the node's [configuration](configuration.md), the node serves these HTTP endpoints.
 
                 | Endpoint | Response |
                 |---|---|
                 | `GET /metrics` | All metrics, in the Prometheus text format. |
                 | `GET /health` | 200 if the node is ready to serve clients. 503 if it is not ready or its event loops are stalled. |
+                | `GET /health/startup`, `/health/liveness`, `/health/readiness` | 200, or 503 with the reason. See [probes](../guides/health.md#probes). |
 
                 With `tls.dir`, they use HTTPS, and `/metrics` [requires credentials](tls.md#metrics). Otherwise they have no
                 authentication, so use a loopback address or an address on a private network.

@@ -4,14 +4,16 @@ package dev.weir.broker.metrics;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 
+import dev.weir.broker.limits.NodeProbes;
+
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
-import java.util.function.BooleanSupplier;
 
 /// The HTTP handler for monitoring. `GET /metrics` returns the node's metrics in the Prometheus
-/// text format, and `GET /health` returns 200 if the node is ready and 503 if not.
+/// text format, and `GET /health` returns 200 if the node serves requests and 503 if not. `GET
+/// /health/NAME` does the same for each [NodeProbes.Probe].
 ///
 /// Thread-safe. At most two scrapes are rendered at a time, and further ones block.
 public final class MetricsEndpoint implements HttpHandler {
@@ -21,7 +23,7 @@ public final class MetricsEndpoint implements HttpHandler {
     private static final String TEXT = "text/plain; version=0.0.4; charset=utf-8";
 
     private final NodeMetrics metrics;
-    private final BooleanSupplier ready;
+    private final NodeProbes probes;
     private final Semaphore scrapes = new Semaphore(MAX_CONCURRENT_SCRAPES);
     private final Gate gate;
 
@@ -37,10 +39,9 @@ public final class MetricsEndpoint implements HttpHandler {
         Optional<Refusal> check(HttpExchange exchange);
     }
 
-    /// @param ready whether the node is ready to serve clients
-    public MetricsEndpoint(NodeMetrics metrics, BooleanSupplier ready, Gate gate) {
+    public MetricsEndpoint(NodeMetrics metrics, NodeProbes probes, Gate gate) {
         this.metrics = metrics;
-        this.ready = ready;
+        this.probes = probes;
         this.gate = gate;
     }
 
@@ -54,12 +55,25 @@ public final class MetricsEndpoint implements HttpHandler {
             switch (exchange.getRequestURI().getPath()) {
                 case "/metrics" -> scrape(exchange);
                 case "/health" -> {
-                    boolean isReady = ready.getAsBoolean();
+                    boolean isReady = probes.isServing();
                     send(exchange, isReady ? 200 : 503, isReady ? "ready\n" : "not ready\n");
                 }
-                default -> send(exchange, 404, "not found; use /metrics or /health\n");
+                case "/health/startup" -> probe(exchange, NodeProbes.Probe.STARTUP);
+                case "/health/liveness" -> probe(exchange, NodeProbes.Probe.LIVENESS);
+                case "/health/readiness" -> probe(exchange, NodeProbes.Probe.READINESS);
+                default ->
+                        send(
+                                exchange,
+                                404,
+                                "not found; use /metrics, /health, or"
+                                        + " /health/{startup,liveness,readiness}\n");
             }
         }
+    }
+
+    private void probe(HttpExchange exchange, NodeProbes.Probe probe) throws IOException {
+        var failure = probes.failure(probe);
+        send(exchange, failure.isEmpty() ? 200 : 503, failure.orElse("ok") + "\n");
     }
 
     private void scrape(HttpExchange exchange) throws IOException {

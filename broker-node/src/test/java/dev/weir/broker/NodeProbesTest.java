@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.limits.NodeProbes;
+
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/// Tests [NodeProbes] over HTTP and gRPC.
+class NodeProbesTest {
+
+    private final List<Integer> ports =
+            List.of(TestNode.freePort(), TestNode.freePort(), TestNode.freePort());
+
+    @Test
+    void nodeThatWaitsForAMajorityIsLiveButNotReady(@TempDir Path directory) throws IOException {
+        try (var cluster =
+                ThreeNodeCluster.format(
+                        directory,
+                        id -> Map.of("metrics.address", "127.0.0.1:" + ports.get(id - 1)),
+                        "127.0.0.1")) {
+            cluster.startWithoutWaiting(1);
+
+            assertProbe(cluster, "startup", true);
+            assertProbe(cluster, "liveness", true);
+            assertProbe(cluster, "readiness", false);
+
+            cluster.start(2);
+            awaitReadiness(cluster);
+
+            assertProbe(cluster, "readiness", true);
+        }
+    }
+
+    private static void awaitReadiness(ThreeNodeCluster cluster) {
+        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+        while (check(cluster, "readiness") != ServingStatus.SERVING) {
+            assertThat(deadlineNs - System.nanoTime()).as("time left for readiness").isPositive();
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+        }
+    }
+
+    private static ServingStatus check(ThreeNodeCluster cluster, String name) {
+        var request = HealthCheckRequest.newBuilder().setService(name).build();
+        return HealthGrpc.newBlockingStub(cluster.channel(1)).check(request).getStatus();
+    }
+
+    private void assertProbe(ThreeNodeCluster cluster, String name, boolean succeeds)
+            throws IOException {
+        var url = URI.create("http://127.0.0.1:" + ports.getFirst() + "/health/" + name).toURL();
+        var connection = (HttpURLConnection) url.openConnection();
+        try {
+            assertThat(connection.getResponseCode()).as(name).isEqualTo(succeeds ? 200 : 503);
+        } finally {
+            connection.disconnect();
+        }
+        assertThat(check(cluster, name))
+                .as(name)
+                .isEqualTo(succeeds ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
+    }
+}

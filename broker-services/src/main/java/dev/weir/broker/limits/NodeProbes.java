@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.limits;
+
+import dev.weir.metadata.image.ClusterImage;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.Arrays;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/// Answers the health checks of supervisors and load balancers from this node's own state.
+///
+/// Thread-safe; no method blocks. The reasons contain no names, because probes need no credentials.
+public final class NodeProbes {
+
+    /// The kinds of probe, as in Kubernetes.
+    public enum Probe {
+        /// The node has opened its directories and listeners. It may still wait for a majority.
+        STARTUP,
+        /// A restart would not help: the node's event loops are running.
+        LIVENESS,
+        /// The node serves requests and all its replicas are in sync, so a rolling restart can
+        /// continue with the next node.
+        READINESS;
+
+        /// Returns the probe with this lower-case name.
+        public static Optional<Probe> named(String name) {
+            return Arrays.stream(values())
+                    .filter(probe -> probe.name().toLowerCase(Locale.ROOT).equals(name))
+                    .findFirst();
+        }
+    }
+
+    private record ReplicaCheck(long metadataOffset, Optional<String> failure) {}
+
+    private final int nodeId;
+    private final NodeReadiness state;
+    private final BooleanSupplier isStalled;
+    private final Supplier<ClusterImage> metadata;
+    private volatile boolean areListenersOpen;
+
+    /// Cached, because the check visits every partition.
+    private volatile @Nullable ReplicaCheck lastReplicaCheck;
+
+    /// @param isStalled whether the event loops are blocked
+    /// @param metadata the node's latest metadata image
+    public NodeProbes(
+            int nodeId,
+            NodeReadiness state,
+            BooleanSupplier isStalled,
+            Supplier<ClusterImage> metadata) {
+        this.nodeId = nodeId;
+        this.state = state;
+        this.isStalled = isStalled;
+        this.metadata = metadata;
+    }
+
+    /// Records that all listeners accept connections.
+    public void onListenersOpen() {
+        areListenersOpen = true;
+    }
+
+    /// Returns whether the node serves client requests, even if some replicas are catching up.
+    public boolean isServing() {
+        return state.stage() == NodeReadiness.Stage.READY && !isStalled.getAsBoolean();
+    }
+
+    /// Returns the reason why a probe fails, or empty if it succeeds.
+    public Optional<String> failure(Probe probe) {
+        return switch (probe) {
+            case STARTUP -> failIf(!areListenersOpen, "the node is opening its listeners");
+            case LIVENESS -> failIf(isStalled.getAsBoolean(), "the event loops are stalled");
+            case READINESS -> failure(Probe.LIVENESS).or(this::readinessFailure);
+        };
+    }
+
+    private Optional<String> readinessFailure() {
+        return switch (state.stage()) {
+            case STARTING -> Optional.of("the node has not joined the cluster yet");
+            case STOPPING -> Optional.of("the node is shutting down");
+            case READY -> replicaFailure();
+        };
+    }
+
+    private Optional<String> replicaFailure() {
+        var image = metadata.get();
+        var check = lastReplicaCheck;
+        if (check == null || check.metadataOffset() != image.offset()) {
+            check = new ReplicaCheck(image.offset(), checkReplicas(image));
+            lastReplicaCheck = check;
+        }
+        return check.failure();
+    }
+
+    private Optional<String> checkReplicas(ClusterImage image) {
+        if (image.brokers().broker(nodeId).filter(broker -> !broker.isFenced()).isEmpty()) {
+            return Optional.of("the node is fenced");
+        }
+        // A replica that a reassignment is adding does not count toward the replication factor yet.
+        long outOfSync =
+                image.topics().all().stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .filter(partition -> partition.originalReplicas().contains(nodeId))
+                        .filter(partition -> !partition.isr().contains(nodeId))
+                        .count();
+        return failIf(outOfSync > 0, outOfSync + " replica(s) of this node are not in sync");
+    }
+
+    private static Optional<String> failIf(boolean hasFailed, String reason) {
+        return hasFailed ? Optional.of(reason) : Optional.empty();
+    }
+}
