@@ -20,12 +20,15 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/// A node's static configuration, parsed from its configuration file and validated. Immutable.
+/// A node's static configuration, parsed from its file, environment and command line, and
+/// validated. Immutable.
 ///
 /// An unknown, missing or duplicate key or an invalid value causes a [ConfigException] that gives
 /// the file, line, key and remedy. Topic defaults in the file ([#dynamicDefaults]) only initialize
 /// the cluster's values. Durations and sizes may have a unit, such as `7d` or `10GiB`.
 public final class BrokerConfig {
+
+    private static final String UNSPECIFIC_ORIGIN = "configuration";
 
     private final Map<BrokerConfigKey<?>, Object> values;
     private final Map<String, String> dynamicDefaults;
@@ -45,9 +48,30 @@ public final class BrokerConfig {
     ///
     /// @throws ConfigException if the file is unreadable or invalid
     public static BrokerConfig load(Path file) {
-        var parent = file.toAbsolutePath().normalize().getParent();
-        var base = parent == null ? Path.of("/") : parent;
-        return new Reader(ConfigFile.read(file), file, base).read();
+        return load(file, Map.of(), Map.of());
+    }
+
+    /// Loads and validates a configuration from three sources, each of which takes precedence over
+    /// the previous one. Relative paths from the last two are resolved against the working
+    /// directory.
+    ///
+    /// @param file the configuration file, or `null` if there is none
+    /// @param environment the variables of the process; see [ConfigEnvironment]
+    /// @param overrides the keys and values of the `--override` option
+    /// @throws ConfigException if the file is unreadable or the configuration is invalid
+    public static BrokerConfig load(
+            @Nullable Path file, Map<String, String> environment, Map<String, String> overrides) {
+        var warnings = new ArrayList<String>();
+        var entries = new LinkedHashMap<String, ConfigEntry>();
+        if (file != null) {
+            entries.putAll(DeprecatedKeys.translate(ConfigFile.read(file), warnings::add));
+        }
+        var variables = ConfigEnvironment.read(environment);
+        entries.putAll(variables);
+        entries.putAll(entriesOf(overrides, "--override"));
+        var isOnlySource = variables.isEmpty() && overrides.isEmpty();
+        var origin = file != null && isOnlySource ? ConfigFile.location(file) : UNSPECIFIC_ORIGIN;
+        return new Reader(entries, origin, warnings).read();
     }
 
     /// Creates a validated configuration from a map, for embedded use and tests. Relative paths are
@@ -55,10 +79,23 @@ public final class BrokerConfig {
     ///
     /// @throws ConfigException if the configuration is invalid
     public static BrokerConfig of(Map<String, String> texts) {
-        var entries = new LinkedHashMap<String, ConfigFile.Entry>();
-        new TreeMap<>(texts)
-                .forEach((key, text) -> entries.put(key, new ConfigFile.Entry(text, 0)));
-        return new Reader(entries, Path.of("configuration"), Path.of("").toAbsolutePath()).read();
+        var warnings = new ArrayList<String>();
+        var entries = DeprecatedKeys.translate(entriesOf(texts, UNSPECIFIC_ORIGIN), warnings::add);
+        return new Reader(entries, UNSPECIFIC_ORIGIN, warnings).read();
+    }
+
+    private static Map<String, ConfigEntry> entriesOf(Map<String, String> texts, String origin) {
+        var entries = new TreeMap<String, ConfigEntry>();
+        texts.forEach((key, text) -> entries.put(key, new ConfigEntry(text, origin)));
+        return entries;
+    }
+
+    /// Returns the names of all static and dynamic keys.
+    static List<String> keyNames() {
+        var names = new ArrayList<String>();
+        BrokerConfigKey.all().forEach(key -> names.add(key.name()));
+        names.addAll(DynamicConfigKeys.names());
+        return names;
     }
 
     /// Returns the value of a key.
@@ -229,15 +266,15 @@ public final class BrokerConfig {
         return warnings;
     }
 
-    /// Converts the entries of one file into validated values, and throws at the first problem.
-    private record Reader(Map<String, ConfigFile.Entry> entries, Path file, Path base) {
+    /// Converts entries into validated values, and throws at the first problem.
+    ///
+    /// @param origin begins the messages that are not about a single entry
+    private record Reader(Map<String, ConfigEntry> entries, String origin, List<String> warnings) {
 
         BrokerConfig read() {
             var values = new HashMap<BrokerConfigKey<?>, Object>();
             var dynamicDefaults = new TreeMap<String, String>();
-            var warnings = new ArrayList<String>();
-            var current = DeprecatedKeys.translate(entries, this::at, warnings::add);
-            current.forEach(
+            entries.forEach(
                     (name, entry) -> {
                         var key = BrokerConfigKey.byName(name);
                         if (key.isPresent()) {
@@ -255,25 +292,26 @@ public final class BrokerConfig {
                 }
                 if (key.requirement() == BrokerConfigKey.Requirement.REQUIRED) {
                     throw new ConfigException(
-                            "%s: %s is missing: add a line '%s=...' (%s)"
+                            "%s: %s is missing: add a line '%s=...' or set %s (%s)"
                                     .formatted(
-                                            ConfigFile.location(file),
+                                            origin,
                                             key.name(),
                                             key.name(),
+                                            ConfigEnvironment.variableOf(key.name()),
                                             key.type().range().replace("`", "")));
                 }
                 if (defaultText != null) {
-                    values.put(key, parse(key, new ConfigFile.Entry(defaultText, 0)));
+                    values.put(key, parse(key, new ConfigEntry(defaultText, origin)));
                 }
             }
-            if (current.containsKey(BrokerConfigKey.MESSAGE_MAX_BYTES.name())) {
+            if (entries.containsKey(BrokerConfigKey.MESSAGE_MAX_BYTES.name())) {
                 dynamicDefaults.put(
                         ConfigKeys.MAX_MESSAGE_BYTES.name(),
                         String.valueOf(values.get(BrokerConfigKey.MESSAGE_MAX_BYTES)));
             }
             var config = new BrokerConfig(values, dynamicDefaults, warnings);
             if (defaultsToInternalHost(config)
-                    && !current.containsKey(BrokerConfigKey.QUORUM_LISTEN_ADDRESS.name())) {
+                    && !entries.containsKey(BrokerConfigKey.QUORUM_LISTEN_ADDRESS.name())) {
                 config = withQuorumOnInternalHost(config);
             }
             validateCombination(config);
@@ -305,15 +343,16 @@ public final class BrokerConfig {
             return new BrokerConfig(values, config.dynamicDefaults, config.warnings);
         }
 
-        private Object parse(BrokerConfigKey<?> key, ConfigFile.Entry entry) {
+        private Object parse(BrokerConfigKey<?> key, ConfigEntry entry) {
             try {
                 return absolute(
-                        key.type().parser().apply(ConfigUnit.normalize(key.name(), entry.text())));
+                        key.type().parser().apply(ConfigUnit.normalize(key.name(), entry.text())),
+                        entry.baseDirectory());
             } catch (IllegalArgumentException e) {
                 throw new ConfigException(
                         "%s: %s=%s: %s; valid values: %s"
                                 .formatted(
-                                        at(entry),
+                                        entry.origin(),
                                         key.name(),
                                         key.type().isSecret()
                                                 ? Secret.HIDDEN
@@ -324,15 +363,15 @@ public final class BrokerConfig {
             }
         }
 
-        private Object absolute(Object value) {
+        private static Object absolute(Object value, Path base) {
             return switch (value) {
                 case Path path -> base.resolve(path).normalize();
-                case List<?> list -> list.stream().map(this::absolute).toList();
+                case List<?> list -> list.stream().map(each -> absolute(each, base)).toList();
                 default -> value;
             };
         }
 
-        private String checkDynamic(String name, ConfigFile.Entry entry) {
+        private String checkDynamic(String name, ConfigEntry entry) {
             try {
                 var value = ConfigUnit.normalize(name, entry.text());
                 var problem = DynamicConfigKeys.problem(name, value);
@@ -344,7 +383,7 @@ public final class BrokerConfig {
                 throw new ConfigException(
                         "%s: %s=%s: %s"
                                 .formatted(
-                                        at(entry),
+                                        entry.origin(),
                                         name,
                                         TextEscaper.quote(entry.text()),
                                         e.getMessage()),
@@ -352,18 +391,16 @@ public final class BrokerConfig {
             }
         }
 
-        private ConfigException unknown(String name, ConfigFile.Entry entry) {
-            var known = new ArrayList<String>();
-            BrokerConfigKey.all().forEach(key -> known.add(key.name()));
-            known.addAll(DynamicConfigKeys.names());
+        private ConfigException unknown(String name, ConfigEntry entry) {
             var remedy =
-                    NameSuggester.suggest(name, known)
+                    NameSuggester.suggest(name, keyNames())
                             .map(near -> "did you mean " + near + "?")
                             .orElse(
                                     "remove the line, or see docs/reference/configuration.md for"
                                             + " the valid keys");
             return new ConfigException(
-                    "%s: unknown key %s: %s".formatted(at(entry), TextEscaper.quote(name), remedy));
+                    "%s: unknown key %s: %s"
+                            .formatted(entry.origin(), TextEscaper.quote(name), remedy));
         }
 
         private void validateSecurity(BrokerConfig config) {
@@ -475,13 +512,7 @@ public final class BrokerConfig {
         }
 
         private ConfigException problem(String text) {
-            return new ConfigException(ConfigFile.location(file) + ": " + text);
-        }
-
-        private String at(ConfigFile.Entry entry) {
-            return entry.line() == 0
-                    ? ConfigFile.location(file)
-                    : ConfigFile.location(file, entry.line());
+            return new ConfigException(origin + ": " + text);
         }
     }
 }

@@ -6,6 +6,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -32,16 +33,10 @@ final class ConfigFile {
 
     private ConfigFile() {}
 
-    /// The value of one key and its location.
-    ///
-    /// @param text the value as written, without surrounding whitespace
-    /// @param line the line number, starting at 1
-    record Entry(String text, int line) {}
-
     /// Returns the file's entries in file order.
     ///
     /// @throws ConfigException if the file cannot be read or a line is malformed
-    static Map<String, Entry> read(Path file) {
+    static Map<String, ConfigEntry> read(Path file) {
         if (Files.isDirectory(file)) {
             throw new ConfigException(
                     location(file) + ": is a directory: specify the configuration file in it");
@@ -69,8 +64,10 @@ final class ConfigFile {
         }
     }
 
-    private static Map<String, Entry> parse(String content, Path file) {
-        var entries = new LinkedHashMap<String, Entry>();
+    private static Map<String, ConfigEntry> parse(String content, Path file) {
+        var entries = new LinkedHashMap<String, ConfigEntry>();
+        var lineNumbers = new HashMap<String, Integer>();
+        var directory = file.toAbsolutePath().resolveSibling("").normalize();
         var lineNumber = 0;
         var plain = content.startsWith(BYTE_ORDER_MARK) ? content.substring(1) : content;
         for (var line : plain.lines().toList()) {
@@ -87,18 +84,18 @@ final class ConfigFile {
                                 + " out with #");
             }
             var key = text.substring(0, equals).strip();
-            var previous = entries.get(key);
+            var previous = lineNumbers.put(key, lineNumber);
             if (previous != null) {
                 throw new ConfigException(
                         "%s: %s is set twice, first in line %d: keep one of them"
                                 .formatted(
                                         location(file, lineNumber),
                                         TextEscaper.quote(key),
-                                        previous.line()));
+                                        previous));
             }
             var value = text.substring(equals + 1).strip();
             rejectShellSyntax(value, location(file, lineNumber) + ": " + TextEscaper.quote(key));
-            entries.put(key, new Entry(value, lineNumber));
+            entries.put(key, new ConfigEntry(value, location(file, lineNumber), directory));
         }
         return entries;
     }
@@ -126,7 +123,7 @@ final class ConfigFile {
         return TextEscaper.controls(file.toString());
     }
 
-    static String location(Path file, int line) {
+    private static String location(Path file, int line) {
         return location(file) + ":" + line;
     }
 }

@@ -6,7 +6,6 @@ import dev.weir.metadata.config.ConfigUnit;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /// Translates the former names of node configuration keys to the current ones.
 ///
@@ -44,21 +43,18 @@ final class DeprecatedKeys {
 
     /// Returns the entries under their current names, in the same order.
     ///
-    /// @param location formats the file and line of an entry
     /// @param warnings receives one line for each deprecated or ambiguous key; a line never
     ///   contains a value, which may be a secret
     /// @throws ConfigException if a key is set under both its former and its current name
-    static Map<String, ConfigFile.Entry> translate(
-            Map<String, ConfigFile.Entry> entries,
-            Function<ConfigFile.Entry, String> location,
-            Consumer<String> warnings) {
+    static Map<String, ConfigEntry> translate(
+            Map<String, ConfigEntry> entries, Consumer<String> warnings) {
         var currentNames = new LinkedHashMap<>(CURRENT_NAMES);
         var limit = entries.containsKey(GRPC_LIMIT) ? null : entries.get(BATCH_LIMIT);
         if (limit != null
                 && (entries.containsKey(OLD_BATCH_LIMIT) || bytes(limit) > BATCH_LIMIT_MAX)) {
             currentNames.put(BATCH_LIMIT, GRPC_LIMIT);
         }
-        var translated = new LinkedHashMap<String, ConfigFile.Entry>();
+        var translated = new LinkedHashMap<String, ConfigEntry>();
         entries.forEach(
                 (name, entry) -> {
                     var current = currentNames.getOrDefault(name, name);
@@ -66,11 +62,11 @@ final class DeprecatedKeys {
                         if (entries.containsKey(current) && !currentNames.containsKey(current)) {
                             throw new ConfigException(
                                     "%s: %s is the former name of %s, which is also set: remove %s"
-                                            .formatted(location.apply(entry), name, current, name));
+                                            .formatted(entry.origin(), name, current, name));
                         }
                         warnings.accept(
                                 "%s: %s is deprecated for this setting: rename it to %s"
-                                        .formatted(location.apply(entry), name, current));
+                                        .formatted(entry.origin(), name, current));
                     }
                     translated.put(current, entry);
                 });
@@ -80,13 +76,13 @@ final class DeprecatedKeys {
             }
             warnings.accept(
                     "%s: %s now limits record batches, as in Kafka. If it was meant to limit gRPC messages, rename it to %s; otherwise set both keys to remove this warning"
-                            .formatted(location.apply(limit), BATCH_LIMIT, GRPC_LIMIT));
+                            .formatted(limit.origin(), BATCH_LIMIT, GRPC_LIMIT));
         }
         return translated;
     }
 
     /// Returns 0 for a malformed value, which is reported when the key itself is parsed.
-    private static long bytes(ConfigFile.Entry entry) {
+    private static long bytes(ConfigEntry entry) {
         try {
             return Long.parseLong(ConfigUnit.normalize(BATCH_LIMIT, entry.text()));
         } catch (IllegalArgumentException e) {

@@ -111,7 +111,10 @@ class BrokerConfigTest {
     @Test
     void rejectsMissingKeyAndShowsLineToAdd() {
         assertRejected(MINIMAL.replace("node.id=1", ""))
-                .isEqualTo(file + ": node.id is missing: add a line 'node.id=...' (1..2147483647)");
+                .isEqualTo(
+                        file
+                                + ": node.id is missing: add a line 'node.id=...' or set"
+                                + " WEIR_NODE_ID (1..2147483647)");
     }
 
     @Test

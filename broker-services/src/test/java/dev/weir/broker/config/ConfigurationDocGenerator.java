@@ -27,6 +27,22 @@ final class ConfigurationDocGenerator {
                 The node does not start if a key is unknown or set twice, a required key is missing, or a value is invalid. It prints
                 a one-line error that gives the file, the line, the key and how to correct the problem.
 
+                ## Sources and precedence
+
+                Every key can also be set by an environment variable or on the command line, so the file is optional. The first
+                of these sources that sets a key applies:
+
+                1. The option `--override KEY=VALUE` of `weir server`, `weir format` and the other commands that take `--config FILE`.
+                2. The variable `WEIR_` followed by the key in upper case, with underscores for dots: `WEIR_NODE_ID` sets `node.id`.
+                3. The file.
+
+                Relative paths in variables and options are resolved against the working directory. An empty variable counts as
+                unset. [Former names](#former-names) are accepted only in the file.
+
+                An unknown variable that starts with `WEIR_` is an error. The variables that Kubernetes sets for a service named
+                `weir` or `weir-*`, such as `WEIR_SERVICE_HOST` and `WEIR_PORT`, are ignored. The nodes of `weir dev` take no keys
+                from the environment.
+
                 ## Durations and sizes
 
                 In configuration files, commands, the console and the gRPC API, a duration or a size can be a whole number followed by a
