@@ -19,8 +19,10 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -37,6 +39,7 @@ final class DevClusterDirectory {
     /// The largest base port for which all derived ports are valid.
     static final int MAX_BASE_PORT = 65_535 - 400 - MAX_NODES;
 
+    private static final String LOOPBACK = "127.0.0.1";
     private static final int PORT_KINDS = 5;
     private static final int PORTS_PER_KIND = 100;
     private static final String CONFIG_NAME = "weir.properties";
@@ -44,10 +47,19 @@ final class DevClusterDirectory {
 
     private DevClusterDirectory() {}
 
+    /// The configuration of a new cluster.
+    ///
+    /// @param basePort the first node's client port, incremented for each further node. The quorum,
+    ///   internal, metrics and console ports start 101, 201, 301 and 401 above it. 0 selects free
+    ///   ports
+    /// @param listenHost the host of the client listeners; null for loopback
+    /// @param settings configuration keys and values for all nodes, which replace generated ones
+    record Options(int basePort, @Nullable String listenHost, Map<String, String> settings) {}
+
     /// Prepares a cluster directory without extra settings.
     static List<Path> prepare(
             Path directory, @Nullable Integer nodes, int defaultNodes, int basePort) {
-        return prepare(directory, nodes, defaultNodes, basePort, Map.of());
+        return prepare(directory, nodes, defaultNodes, new Options(basePort, null, Map.of()));
     }
 
     /// Returns the nodes' configuration files in node id order, first creating and formatting the
@@ -55,30 +67,22 @@ final class DevClusterDirectory {
     ///
     /// @param nodes the number of nodes; null to use the existing number, or `defaultNodes` for a
     ///   new cluster
-    /// @param basePort the first node's client port, incremented for each further node. The quorum,
-    ///   internal, metrics and console ports start 101, 201, 301 and 401 above it. 0 selects free
-    ///   ports
-    /// @param settings configuration keys and values for all nodes of a new cluster
     /// @throws CommandFailedException if the existing cluster has a different number of nodes or is
-    ///   incomplete, or if `settings` are given for it
+    ///   incomplete, or if settings or a host are given for it
     static List<Path> prepare(
-            Path directory,
-            @Nullable Integer nodes,
-            int defaultNodes,
-            int basePort,
-            Map<String, String> settings) {
+            Path directory, @Nullable Integer nodes, int defaultNodes, Options options) {
         var root = directory.toAbsolutePath().normalize();
         try {
             var existing = existing(root);
             if (existing.isEmpty()) {
-                return create(root, nodes == null ? defaultNodes : nodes, basePort, settings);
+                return create(root, nodes == null ? defaultNodes : nodes, options);
             }
             if (nodes != null && nodes != existing.size()) {
                 throw new CommandFailedException(
                         "%s contains a cluster of %d node(s): omit --nodes, or use another directory"
                                 .formatted(root, existing.size()));
             }
-            if (!settings.isEmpty()) {
+            if (!options.settings().isEmpty() || options.listenHost() != null) {
                 throw new CommandFailedException(
                         "%s is already configured: edit node-*/%s, or use another directory"
                                 .formatted(root, CONFIG_NAME));
@@ -108,9 +112,9 @@ final class DevClusterDirectory {
     /// Creates and formats all nodes. The first node's configuration file is put in place last,
     /// when all nodes are complete, so that an interrupted creation is not mistaken for a finished
     /// cluster.
-    private static List<Path> create(
-            Path root, int nodes, int basePort, Map<String, String> settings) throws IOException {
-        var ports = basePort == 0 ? freePorts(nodes) : portsFrom(basePort, nodes);
+    private static List<Path> create(Path root, int nodes, Options options) throws IOException {
+        var ports =
+                options.basePort() == 0 ? freePorts(nodes) : portsFrom(options.basePort(), nodes);
         var clusterId = UUID.randomUUID();
         var voters = new ArrayList<String>();
         for (var id = 1; id <= nodes; id++) {
@@ -125,7 +129,7 @@ final class DevClusterDirectory {
                     draft,
                     PosixFilePermissions.asFileAttribute(
                             PosixFilePermissions.fromString("rw-------")));
-            Files.writeString(draft, configText(id, ports.get(id - 1), settings));
+            Files.writeString(draft, configText(id, ports.get(id - 1), options));
             voters.add(
                     NodeDirectoryInitializer.format(BrokerConfig.load(draft), clusterId)
                             .toString());
@@ -147,32 +151,32 @@ final class DevClusterDirectory {
         return root.resolve("node-" + id);
     }
 
-    private static String configText(int id, NodePorts ports, Map<String, String> settings) {
-        var all = new TreeMap<>(Map.of("auto.create.topics.enable", "true"));
-        all.putAll(settings);
-        var lines = new StringBuilder();
-        all.forEach((key, value) -> lines.append(key).append('=').append(value).append('\n'));
-        return configText(id, ports) + lines;
-    }
-
-    private static String configText(int id, NodePorts ports) {
-        return """
-        # Written by 'weir dev'. docs/reference/configuration.md lists every key.
-        node.id=%d
-        data.dir=data
-        listen.address=127.0.0.1:%d
-        quorum.listen.address=127.0.0.1:%d
-        internal.listen.address=127.0.0.1:%d
-        metrics.address=127.0.0.1:%d
-        console.address=127.0.0.1:%d
-        """
-                .formatted(
-                        id,
-                        ports.client(),
-                        ports.quorum(),
-                        ports.internal(),
-                        ports.metrics(),
-                        ports.console());
+    private static String configText(int id, NodePorts ports, Options options) {
+        var listenAddress =
+                new HostPort(
+                        Objects.requireNonNullElse(options.listenHost(), LOOPBACK), ports.client());
+        var settings = new LinkedHashMap<String, Object>();
+        settings.put("node.id", id);
+        settings.put("data.dir", "data");
+        settings.put("listen.address", listenAddress);
+        settings.put("quorum.listen.address", new HostPort(LOOPBACK, ports.quorum()));
+        settings.put("internal.listen.address", new HostPort(LOOPBACK, ports.internal()));
+        settings.put("metrics.address", new HostPort(LOOPBACK, ports.metrics()));
+        settings.put("console.address", new HostPort(LOOPBACK, ports.console()));
+        settings.put("auto.create.topics.enable", true);
+        if (listenAddress.isWildcard()) {
+            settings.put("advertised.address", new HostPort(LOOPBACK, ports.client()));
+        }
+        if (!listenAddress.isLoopback()) {
+            settings.put("insecure.listeners", "client");
+        }
+        settings.putAll(new TreeMap<>(options.settings()));
+        var text =
+                new StringBuilder(
+                        "# Written by 'weir dev'. docs/reference/configuration.md lists every"
+                                + " key.\n");
+        settings.forEach((key, value) -> text.append(key).append('=').append(value).append('\n'));
+        return text.toString();
     }
 
     /// The ports of one node.

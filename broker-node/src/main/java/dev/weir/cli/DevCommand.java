@@ -78,6 +78,21 @@ final class DevCommand implements Callable<Integer> {
                             + " docs/reference/configuration.md. May be repeated.")
     private Map<String, String> settings = Map.of();
 
+    @Option(
+            names = "--listen",
+            paramLabel = "HOST",
+            description =
+                    "The address of the client ports of a new cluster, such as 0.0.0.0 in a"
+                            + " container. Anyone who can reach them has full access. Default:"
+                            + " 127.0.0.1.")
+    private @Nullable String listenHost;
+
+    @Option(
+            names = "--stop-with",
+            paramLabel = "PID",
+            description = "Stop as on SIGTERM when this process ends, even if it is killed.")
+    private @Nullable Long stopWith;
+
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
@@ -102,7 +117,12 @@ final class DevCommand implements Callable<Integer> {
         var home = directory == null ? Files.createTempDirectory("weir-dev-") : directory;
         List<Path> configs;
         try {
-            configs = DevClusterDirectory.prepare(home, nodes, DEFAULT_NODES, basePort, settings);
+            configs =
+                    DevClusterDirectory.prepare(
+                            home,
+                            nodes,
+                            DEFAULT_NODES,
+                            new DevClusterDirectory.Options(basePort, listenHost, settings));
         } catch (RuntimeException e) {
             if (isTemporary) {
                 DevClusterDirectory.delete(home);
@@ -113,6 +133,9 @@ final class DevCommand implements Callable<Integer> {
         Runtime.getRuntime()
                 .addShutdownHook(
                         new Thread(() -> stop(cluster, isTemporary ? home : null), "stop"));
+        if (stopWith != null) {
+            ProcessWatcher.onExit(stopWith, () -> System.exit(0));
+        }
         var err = spec.commandLine().getErr();
         cluster.start(err);
         for (var id : cluster.ids()) {

@@ -6,6 +6,7 @@ import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.replica.storage.DataDirectory;
 
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +47,13 @@ final class FormatCommand implements Callable<Integer> {
 
     @ArgGroup private @Nullable ClusterOptions cluster;
 
+    @Option(
+            names = "--ignore-formatted",
+            description =
+                    "Succeed without changes if the directories are already formatted for this node"
+                            + " and cluster.")
+    private boolean ignoresFormatted;
+
     @Mixin private OutputOption output = new OutputOption();
 
     @Spec
@@ -72,14 +80,25 @@ final class FormatCommand implements Callable<Integer> {
     public Integer call() {
         var config = configFile.load();
         config.warnings().forEach(line -> spec.commandLine().getErr().println("warning: " + line));
-        var clusterId = clusterId(config.find(BrokerConfigKey.CLUSTER_ID));
-        boolean isMetadataNew = MetadataQuorum.identityOf(config.metadataDir()).isEmpty();
+        var metadata = MetadataQuorum.identityOf(config.metadataDir());
+        boolean isMetadataNew = metadata.isEmpty();
+        boolean isSkipped =
+                ignoresFormatted
+                        && !isMetadataNew
+                        && DataDirectory.identityOf(config.dataDir()).isPresent();
+        var clusterId =
+                clusterId(
+                        config.find(BrokerConfigKey.CLUSTER_ID),
+                        isSkipped ? metadata.orElseThrow().clusterId() : UUID.randomUUID());
         if (isMetadataNew && cluster != null && cluster.id != null && config.startsOwnQuorum()) {
             throw new CommandFailedException(
                     "quorum.voters in %s has no directory id, so this node would start a second quorum with the id of an existing cluster: set cluster.bootstrap to join that cluster, or use --new-cluster"
-                            .formatted(configFile.path()));
+                            .formatted(configFile.describe()));
         }
-        var voter = NodeDirectoryInitializer.format(config, clusterId);
+        var voter =
+                isSkipped
+                        ? NodeDirectoryInitializer.ensureFormatted(config, clusterId)
+                        : NodeDirectoryInitializer.format(config, clusterId);
         if (isMetadataNew) {
             warnAboutRecords(config);
         }
@@ -103,7 +122,12 @@ final class FormatCommand implements Callable<Integer> {
         out.flush();
         spec.commandLine()
                 .getErr()
-                .printf("formatted %s for node %d%n", config.dataDir(), config.nodeId());
+                .printf(
+                        isSkipped
+                                ? "%s is already formatted for node %d%n"
+                                : "formatted %s for node %d%n",
+                        config.dataDir(),
+                        config.nodeId());
         return 0;
     }
 
@@ -133,7 +157,8 @@ final class FormatCommand implements Callable<Integer> {
         }
     }
 
-    private UUID clusterId(@Nullable UUID configured) {
+    /// @param newClusterId the result of `--new-cluster`
+    private UUID clusterId(@Nullable UUID configured, UUID newClusterId) {
         if (cluster == null) {
             if (configured != null) {
                 return configured;
@@ -144,13 +169,13 @@ final class FormatCommand implements Callable<Integer> {
         }
         var requested = cluster.id;
         if (configured == null) {
-            return requested == null ? UUID.randomUUID() : requested;
+            return requested == null ? newClusterId : requested;
         }
         if (requested == null || !requested.equals(configured)) {
             throw new CommandFailedException(
                     "%s sets cluster.id=%s: remove that line, or omit %s"
                             .formatted(
-                                    configFile.path(),
+                                    configFile.describe(),
                                     configured,
                                     requested == null ? "--new-cluster" : "--cluster-id"));
         }

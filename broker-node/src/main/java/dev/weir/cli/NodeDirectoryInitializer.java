@@ -27,6 +27,21 @@ final class NodeDirectoryInitializer {
     /// @throws CommandFailedException if both directories are already formatted, or one belongs to
     ///   another node or cluster
     static VoterConfig format(BrokerConfig config, UUID clusterId) {
+        boolean wasFormatted =
+                DataDirectory.identityOf(config.dataDir()).isPresent()
+                        && MetadataQuorum.identityOf(config.metadataDir()).isPresent();
+        var voter = ensureFormatted(config, clusterId);
+        if (wasFormatted) {
+            throw new CommandFailedException(
+                    config.dataDir()
+                            + " is already formatted: start the node with 'weir server', or use an"
+                            + " empty directory");
+        }
+        return voter;
+    }
+
+    /// Like [#format], but also succeeds if both directories are already formatted.
+    static VoterConfig ensureFormatted(BrokerConfig config, UUID clusterId) {
         var data = DataDirectory.identityOf(config.dataDir());
         var metadata = MetadataQuorum.identityOf(config.metadataDir());
         data.ifPresent(
@@ -37,12 +52,6 @@ final class NodeDirectoryInitializer {
                 found ->
                         requireOwnedByNode(
                                 config, clusterId, found.clusterId(), found.nodeId(), false));
-        if (data.isPresent() && metadata.isPresent()) {
-            throw new CommandFailedException(
-                    config.dataDir()
-                            + " is already formatted: start the node with 'weir server', or use an"
-                            + " empty directory");
-        }
         if (data.isEmpty()) {
             DataDirectory.format(
                     config.dataDir(),

@@ -3,6 +3,8 @@ package dev.weir.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.weir.broker.config.ConfigEnvironment;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -55,12 +57,17 @@ final class SelfLauncher {
             options.addAll(List.of(configured.strip().split("\\s+", -1)));
         }
         var launcher = System.getProperty(LAUNCHER);
+        var builder = new ProcessBuilder();
         if (launcher == null) {
-            return new ProcessBuilder(fromClassPath(options, arguments));
+            builder.command(fromClassPath(options, arguments));
+        } else {
+            builder.command(Stream.concat(Stream.of(launcher), arguments.stream()).toList());
+            builder.environment().put(JVM_OPTIONS, String.join(" ", options));
         }
-        var builder =
-                new ProcessBuilder(Stream.concat(Stream.of(launcher), arguments.stream()).toList());
-        builder.environment().put(JVM_OPTIONS, String.join(" ", options));
+        // The variables that configure a node on this machine must not apply to a local cluster.
+        builder.environment()
+                .entrySet()
+                .removeIf(each -> ConfigEnvironment.isSetting(each.getKey(), each.getValue()));
         return builder;
     }
 

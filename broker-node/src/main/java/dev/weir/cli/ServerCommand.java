@@ -2,7 +2,6 @@
 package dev.weir.cli;
 
 import dev.weir.broker.BrokerNode;
-import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.logging.Logging;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
@@ -13,19 +12,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /// The `weir server` command, which runs one node in the foreground until it receives a signal.
 @Command(
@@ -38,24 +35,22 @@ import java.util.concurrent.TimeUnit;
                     + " ready:",
             "  {\"ready\":true,\"id\":..,\"pid\":..,\"address\":..}"
         },
-        footer = {"", "Examples:", "  weir server --config weir.properties"})
+        footer = {
+            "",
+            "Examples:",
+            "  weir server --config weir.properties",
+            "  weir server --config weir.properties --override node.id=2",
+            "  WEIR_NODE_ID=1 WEIR_DATA_DIR=data WEIR_QUORUM_VOTERS=1@127.0.0.1:9401 weir server"
+        })
 final class ServerCommand implements Callable<Integer> {
 
-    @Option(
-            names = "--config",
-            required = true,
-            paramLabel = "FILE",
-            description = "The node's configuration file; see docs/reference/configuration.md.")
-    private Path file = Path.of("");
+    @Mixin private NodeConfigOption configOptions = new NodeConfigOption();
 
     /// The exit code that the shutdown hook uses. It remains 0 unless something other than a signal
     /// starts the shutdown.
     private static volatile int exitCode;
 
     private static volatile boolean isStopping;
-
-    /// The interval between checks of whether the parent process is alive.
-    private static final long PARENT_POLL_MS = 200;
 
     @Option(names = "--stop-with", hidden = true, paramLabel = "PID")
     private @Nullable Long stopWith;
@@ -79,7 +74,7 @@ final class ServerCommand implements Callable<Integer> {
             return Optional.empty();
         }
         var command = new ServerCommand();
-        command.file = Path.of(args[2]);
+        command.configOptions = NodeConfigOption.of(Path.of(args[2]));
         command.stopWith = hasParent ? Long.valueOf(args[4]) : null;
         return Optional.of(command);
     }
@@ -91,7 +86,7 @@ final class ServerCommand implements Callable<Integer> {
 
     /// Starts the node and blocks until the process exits. It ends only by throwing.
     int serve(PrintWriter out) throws InterruptedException {
-        var config = BrokerConfig.load(file);
+        var config = configOptions.load();
         Logging.start(config);
         prepareManagement();
         var preloading = RuntimePreloader.start(config);
@@ -155,31 +150,16 @@ final class ServerCommand implements Callable<Integer> {
     /// Makes a development node exit when its parent process does, however the parent ended.
     private void exitWithParent() {
         if (stopWith != null) {
-            exitWhenProcessEnds(stopWith);
+            long pid = stopWith;
+            ProcessWatcher.onExit(
+                    pid,
+                    () -> {
+                        LoggerFactory.getLogger(ServerCommand.class)
+                                .warn("Shutting down because parent process {} has exited", pid);
+                        exitCode = 1;
+                        System.exit(1);
+                    });
         }
-    }
-
-    /// Exits once process `pid` has ended. A JVM that is out of file descriptors reports every
-    /// process as ended, so this also checks for the `/proc` directory, which needs no descriptor.
-    private static void exitWhenProcessEnds(long pid) {
-        var parent = ProcessHandle.of(pid);
-        if (parent.isEmpty() && !processExists(pid)) {
-            LoggerFactory.getLogger(ServerCommand.class)
-                    .warn("Shutting down because parent process {} has exited", pid);
-            exitCode = 1;
-            System.exit(1);
-        }
-        var _ =
-                parent.map(ProcessHandle::onExit)
-                        .orElseGet(() -> CompletableFuture.completedFuture(null))
-                        .thenRunAsync(
-                                () -> exitWhenProcessEnds(pid),
-                                CompletableFuture.delayedExecutor(
-                                        PARENT_POLL_MS, TimeUnit.MILLISECONDS));
-    }
-
-    private static boolean processExists(long pid) {
-        return Files.exists(Path.of("/proc", String.valueOf(pid)));
     }
 
     /// Stops the node from the shutdown hook. The exit code is 0 after a clean shutdown on a

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.Listener;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -14,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /// Tests how the directory and node configurations of a `weir dev` cluster are created and reused.
@@ -109,5 +111,27 @@ class DevClusterDirectoryTest {
 
     private static List<BrokerConfig> load(List<Path> files) {
         return files.stream().map(BrokerConfig::load).collect(Collectors.toList());
+    }
+
+    @Test
+    void wildcardHostExposesOnlyTheClientPort() {
+        var options = new DevClusterDirectory.Options(BASE, "0.0.0.0", Map.of());
+
+        var config = load(DevClusterDirectory.prepare(directory, 1, 1, options)).getFirst();
+
+        assertThat(config.listenAddress()).hasToString("0.0.0.0:" + BASE);
+        assertThat(config.advertisedAddress()).hasToString("127.0.0.1:" + BASE);
+        assertThat(config.exposedListeners()).containsExactly(Listener.CLIENT);
+    }
+
+    @Test
+    void settingReplacesAGeneratedKey() {
+        var options =
+                new DevClusterDirectory.Options(
+                        BASE, null, Map.of("listen.address", "127.0.0.1:7"));
+
+        var config = load(DevClusterDirectory.prepare(directory, 1, 1, options)).getFirst();
+
+        assertThat(config.listenAddress()).hasToString("127.0.0.1:7");
     }
 }

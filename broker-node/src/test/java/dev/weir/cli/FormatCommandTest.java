@@ -83,6 +83,19 @@ class FormatCommandTest {
     }
 
     @Test
+    void ignoreFormattedRepeatsTheIdentityButRejectsAnotherCluster() {
+        assertThat(format("--new-cluster", "--ignore-formatted")).isZero();
+        var first = out.toString();
+        out.getBuffer().setLength(0);
+
+        assertThat(format("--new-cluster", "--ignore-formatted")).isZero();
+        assertThat(out).hasToString(first);
+
+        assertThat(format("--cluster-id", CLUSTER.toString(), "--ignore-formatted")).isEqualTo(1);
+        assertThat(err.toString()).contains("already belongs to node 2 of cluster");
+    }
+
+    @Test
     void requiresClusterIdOrNewCluster() {
         assertThat(format()).isEqualTo(1);
 

@@ -191,7 +191,13 @@ class SecretsTest {
 
     @Test
     void devClusterConfigurationIsReadableOnlyByTheOwner(@TempDir Path other) throws IOException {
-        var config = DevClusterDirectory.prepare(other, 1, 1, 0, Map.of(KEY, ADDRESS)).getFirst();
+        var config =
+                DevClusterDirectory.prepare(
+                                other,
+                                1,
+                                1,
+                                new DevClusterDirectory.Options(0, null, Map.of(KEY, ADDRESS)))
+                        .getFirst();
 
         assertThat(mode(config)).isEqualTo("rw-------");
         assertThat(mode(other.resolve("node-1"))).isEqualTo("rwx------");

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+class ProcessWatcherTest {
+
+    @Test
+    void reportsAKilledProcess() throws IOException {
+        var process = new ProcessBuilder("cat").start();
+        var exited = new CompletableFuture<Boolean>();
+        try {
+            ProcessWatcher.onExit(process.pid(), () -> exited.complete(true));
+            assertThat(exited).isNotDone();
+        } finally {
+            process.destroyForcibly();
+        }
+
+        assertThat(exited).succeedsWithin(Duration.ofSeconds(30));
+    }
+}
