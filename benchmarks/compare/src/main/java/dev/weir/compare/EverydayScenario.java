@@ -75,7 +75,7 @@ final class EverydayScenario implements Callable<Integer> {
             split = ",",
             description =
                     "Afterwards, lift the limit of --iops and run these loads on the same"
-                        + " clusters.")
+                            + " clusters.")
     private List<EverydayLoad> unlimitedLoads = new ArrayList<>();
 
     @Option(
