@@ -83,6 +83,7 @@ class PowerLossIT {
                                 i % 2 == 0 ? allNodes(cluster) : someNodes(cluster),
                                 load);
                         cluster.awaitInSync(client, topic);
+                        awaitWritesToEveryPartition(load);
                     }
                     load.awaitMore(RECORDS_BEFORE);
                     load.stopAndVerify();
@@ -102,6 +103,15 @@ class PowerLossIT {
                 .as("power losses that discarded unflushed data")
                 .isGreaterThan(POWER_LOSSES / 4);
         assertThat(fullClusterLosses).isPositive();
+    }
+
+    /// Makes the next power loss hit every partition while it is being written. It also keeps one
+    /// outage from spanning several power losses, between which the cluster is rightly healthy.
+    private static void awaitWritesToEveryPartition(VerifiableWorkload load) {
+        long sinceNs = System.nanoTime();
+        AwaitCondition.until(
+                "every partition acknowledges a record",
+                () -> load.hasEveryPartitionAcknowledgedSince(sinceNs));
     }
 
     /// Only some power losses interrupt a write, so the test continues until enough of them have.
