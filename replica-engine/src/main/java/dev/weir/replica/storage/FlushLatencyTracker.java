@@ -15,22 +15,21 @@ import java.util.function.LongSupplier;
 /// Thread-safe.
 public final class FlushLatencyTracker {
 
+    private static final long WINDOW_NS = FlushActivity.WINDOW_MS * 1_000_000;
+
     private final Set<Flush> inFlight = ConcurrentHashMap.newKeySet();
     private volatile LongConsumer observer = _ -> {};
 
-    /// The slow flushes that ended in each recent second, oldest first. Guarded by itself.
-    private final ArrayDeque<Second> recent = new ArrayDeque<>();
+    /// The slow flushes that ended within the window, in the order of their ends. Each flush thread
+    /// adds at most 500. Guarded by itself.
+    private final ArrayDeque<SlowFlush> recent = new ArrayDeque<>();
 
     private final LongSupplier clockNs;
 
-    /// The end of the last slow flush. Guarded by `recent`.
-    private long lastSlowEndNs;
-
-    private record Second(long startNs, long count, long totalNs, long busyNs) {}
+    private record SlowFlush(long endNs, long durationNs) {}
 
     FlushLatencyTracker(LongSupplier clockNs) {
         this.clockNs = clockNs;
-        this.lastSlowEndNs = clockNs.getAsLong();
     }
 
     private record Flush(long startedNs, Object identity) {}
@@ -54,16 +53,28 @@ public final class FlushLatencyTracker {
     /// Returns the running and the recent flushes.
     public FlushActivity activity() {
         synchronized (recent) {
-            expire(clockNs.getAsLong());
-            long count = recent.stream().mapToLong(Second::count).sum();
+            long nowNs = clockNs.getAsLong();
+            expire(nowNs);
+            long totalNs = recent.stream().mapToLong(SlowFlush::durationNs).sum();
             return new FlushActivity(
                     oldestRunningMs(),
-                    count,
-                    recent.stream().mapToLong(Second::totalNs).sum()
-                            / Math.max(1, count)
-                            / 1_000_000,
-                    recent.stream().mapToLong(Second::busyNs).sum() / 1_000_000);
+                    recent.size(),
+                    totalNs / Math.max(1, recent.size()) / 1_000_000,
+                    busyNs(nowNs) / 1_000_000);
         }
+    }
+
+    /// Returns for how long within the window at least one slow flush was running.
+    private long busyNs(long nowNs) {
+        long busyNs = 0;
+        long countedAgeNs = 0;
+        for (var flush : recent.reversed()) {
+            long endAgeNs = nowNs - flush.endNs;
+            long startAgeNs = Math.min(endAgeNs + flush.durationNs, WINDOW_NS);
+            busyNs += Math.max(0, startAgeNs - Math.max(endAgeNs, countedAgeNs));
+            countedAgeNs = Math.max(countedAgeNs, startAgeNs);
+        }
+        return busyNs;
     }
 
     private void record(long durationNs) {
@@ -77,25 +88,12 @@ public final class FlushLatencyTracker {
         synchronized (recent) {
             long nowNs = clockNs.getAsLong();
             expire(nowNs);
-            // Time that overlaps with the previous slow flush has been counted already.
-            long busyNs = Math.min(durationNs, nowNs - lastSlowEndNs);
-            lastSlowEndNs = nowNs;
-            var last =
-                    recent.isEmpty() || nowNs - recent.getLast().startNs >= 1_000_000_000
-                            ? new Second(nowNs, 0, 0, 0)
-                            : recent.removeLast();
-            recent.add(
-                    new Second(
-                            last.startNs,
-                            last.count + 1,
-                            last.totalNs + durationNs,
-                            last.busyNs + busyNs));
+            recent.add(new SlowFlush(nowNs, durationNs));
         }
     }
 
     private void expire(long nowNs) {
-        while (!recent.isEmpty()
-                && nowNs - recent.getFirst().startNs > FlushActivity.WINDOW_MS * 1_000_000) {
+        while (!recent.isEmpty() && nowNs - recent.getFirst().endNs >= WINDOW_NS) {
             recent.removeFirst();
         }
     }

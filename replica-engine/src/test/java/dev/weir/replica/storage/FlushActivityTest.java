@@ -30,4 +30,16 @@ class FlushActivityTest {
 
         assertThat(tracker.activity()).isEqualTo(new FlushActivity(0, 2, 50, 50));
     }
+
+    @Test
+    void countsTheWholeOfAFlushThatOutlastsAShorterOne() {
+        tracker.run(
+                () -> {
+                    nowMs += 900;
+                    tracker.run(() -> nowMs += 50);
+                    nowMs += 50;
+                });
+
+        assertThat(tracker.activity()).isEqualTo(new FlushActivity(0, 2, 525, 1_000));
+    }
 }
