@@ -135,6 +135,26 @@ class JournalTest {
     }
 
     @Test
+    void powerLossDuringTheBypassKeepsDirectFlushesAndTruncations() {
+        start(CONFIG.withJournal(new JournalConfig(BLOCK_BYTES, CHUNK_BYTES, 128)), 1);
+        var log = logs.getFirst();
+        IntStream.range(0, 1_000).forEach(_ -> appendAndFlush(logs));
+        assertThat(appendAndFlush(logs)).as("flushes of the log's own file").isOne();
+        assertThat(LogFixture.batches(open(reopen(afterPowerLoss()), 0), 0, 1 << 20))
+                .hasSize(1_002)
+                .isEqualTo(LogFixture.batches(log, 0, 1 << 20));
+
+        // The journal still has the old records at these offsets.
+        log.truncateTo(990);
+        log.append(LogFixture.batch("other", 1), 0, 0);
+        flush(logs);
+
+        assertThat(LogFixture.batches(open(reopen(afterPowerLoss()), 0), 0, 1 << 20))
+                .hasSize(991)
+                .isEqualTo(LogFixture.batches(log, 0, 1 << 20));
+    }
+
+    @Test
     void largeAppendAndNewEpochFlushTheLogsOwnFiles() {
         startWithFrames(1);
         var log = logs.getFirst();

@@ -42,7 +42,7 @@ public final class CompactionTask implements Runnable {
     /// The inputs of a compaction pass.
     ///
     /// @param segments consecutive sealed and durable segments in offset order, already retained;
-    ///   the task releases each as soon as it has finished with it
+    ///   the task releases them after each swap, and the rest when it ends
     /// @param offsetMapBytes the memory for the [OffsetMap]
     /// @param segmentBytes the maximum size of a merged segment
     /// @param indexIntervalBytes the number of bytes between index entries
