@@ -4,10 +4,9 @@ package dev.weir.broker;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsExchange;
 
+import dev.weir.broker.MetricsEndpoint.Refusal;
 import dev.weir.broker.console.OriginValidator;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.metrics.MetricsEndpoint;
-import dev.weir.broker.metrics.MetricsEndpoint.Refusal;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.RequestContext;

@@ -16,7 +16,6 @@ import dev.weir.broker.grpc.ResponseSizeLimiter;
 import dev.weir.broker.limits.NodeProbes;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.metrics.ConnectionRefusals;
-import dev.weir.broker.metrics.MetricsEndpoint;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.ProtocolDetector;

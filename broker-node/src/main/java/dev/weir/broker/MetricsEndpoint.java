@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.metrics;
+package dev.weir.broker;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 
 import dev.weir.broker.limits.NodeProbes;
+import dev.weir.broker.metrics.NodeMetrics;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -16,7 +17,7 @@ import java.util.concurrent.Semaphore;
 /// /health/NAME` does the same for each [NodeProbes.Probe].
 ///
 /// Thread-safe. At most two scrapes are rendered at a time, and further ones block.
-public final class MetricsEndpoint implements HttpHandler {
+final class MetricsEndpoint implements HttpHandler {
 
     private static final int MAX_CONCURRENT_SCRAPES = 2;
 
@@ -30,16 +31,16 @@ public final class MetricsEndpoint implements HttpHandler {
     /// The response to a request that may not read the metrics.
     ///
     /// @param status the HTTP status code
-    public record Refusal(int status, String message) {}
+    record Refusal(int status, String message) {}
 
     /// Decides who may read `/metrics`.
     @FunctionalInterface
-    public interface Gate {
+    interface Gate {
         /// Returns the refusal, or empty to serve the request. May block and set response headers.
         Optional<Refusal> check(HttpExchange exchange);
     }
 
-    public MetricsEndpoint(NodeMetrics metrics, NodeProbes probes, Gate gate) {
+    MetricsEndpoint(NodeMetrics metrics, NodeProbes probes, Gate gate) {
         this.metrics = metrics;
         this.probes = probes;
         this.gate = gate;
