@@ -365,12 +365,17 @@ public final class LogRecovery {
             return List.of(openDurableActive(path, segment));
         }
         isUnmodified = false;
-        var sidecar = sidecarOf(segment, isDurable || request.mode() == RecoveryMode.KEEP_ALL);
+        var file = disk.open(path);
         try {
-            var file = disk.open(path);
+            // The batches come first: a sidecar with an end declares them durable, so a power loss
+            // between the two would look like corruption.
+            if (!isDurable) {
+                flushBatches(segment, file);
+            }
+            var sidecar = sidecarOf(segment, isDurable || request.mode() == RecoveryMode.KEEP_ALL);
             try {
                 if (!isDurable) {
-                    makeDurable(segment, file, sidecar);
+                    sidecar.flush();
                 }
                 return List.of(
                         LogSegment.recovered(
@@ -379,11 +384,11 @@ public final class LogRecovery {
                                 scan.index(),
                                 scan.end()));
             } catch (RuntimeException | Error e) {
-                file.close();
+                sidecar.close();
                 throw e;
             }
         } catch (RuntimeException | Error e) {
-            sidecar.close();
+            file.close();
             throw e;
         }
     }
@@ -417,14 +422,12 @@ public final class LogRecovery {
                 scan.end());
     }
 
-    private static void makeDurable(
-            SegmentDecision segment, DiskFile file, SegmentSidecar sidecar) {
+    private static void flushBatches(SegmentDecision segment, DiskFile file) {
         var scan = segment.scan();
         if (segment.action() == Action.SEAL && scan.detail().equals(SegmentRecoveryScanner.ZEROS)) {
             file.trimTo(scan.end().position());
         }
         file.flush();
-        sidecar.flush();
     }
 
     /// Returns the segment's existing sidecar if it can be reused, or writes a new one.
