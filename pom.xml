@@ -70,6 +70,9 @@
     <weir.test.excludedGroups>long,manual</weir.test.excludedGroups>
     <weir.sources.phase>verify</weir.sources.phase>
     <weir.sources.mode>check</weir.sources.mode>
+    <!-- The absolute path of the directory to which ./mvnw deploy writes a Maven repository. -->
+    <weir.repository>${maven.multiModuleProjectDirectory}/target/repository</weir.repository>
+    <altDeploymentRepository>directory::file:${weir.repository}</altDeploymentRepository>
     <argLine/>
   </properties>
 

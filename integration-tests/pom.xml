@@ -15,7 +15,7 @@
   <properties>
     <weir.it.groups>${weir.test.groups}</weir.it.groups>
     <weir.it.parallel>true</weir.it.parallel>
-    <weir.it.excludedGroups>faults,examples,console,differential,${weir.test.excludedGroups}</weir.it.excludedGroups>
+    <weir.it.excludedGroups>artifacts,faults,examples,console,differential,${weir.test.excludedGroups}</weir.it.excludedGroups>
   </properties>
 
   <dependencies>
@@ -102,6 +102,30 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Tests the release artifacts: the integration tests in dev.weir.it.artifacts, which are tagged "artifacts".
+           They need root and additional tools; see CONTRIBUTING.md. -->
+      <id>artifacts</id>
+      <properties>
+        <it.test>dev/weir/it/artifacts/*IT</it.test>
+        <weir.it.groups>artifacts</weir.it.groups>
+        <weir.it.excludedGroups/>
+        <weir.it.parallel>false</weir.it.parallel>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <weir.dist>${maven.multiModuleProjectDirectory}/packaging/target/dist</weir.dist>
+                <weir.repository>${weir.repository}</weir.repository>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- Tests that need root, network namespaces, loop mounts and a C compiler. They fail if these are
            unavailable. -->
