@@ -22,6 +22,7 @@
     <module>kafka-protocol</module>
     <module>broker-services</module>
     <module>broker-node</module>
+    <module>test-server</module>
     <module>packaging</module>
     <module>examples/java</module>
     <module>integration-tests</module>
@@ -258,6 +259,11 @@
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>1.5.0</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.jimfs</groupId>
+        <artifactId>jimfs</artifactId>
+        <version>1.3.2</version>
       </dependency>
       <dependency>
         <groupId>org.jetbrains.lincheck</groupId>

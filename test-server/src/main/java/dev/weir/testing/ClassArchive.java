@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.testing;
+
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+
+/// The class data sharing (CDS) archive with which a node starts faster. An archive is specific to
+/// one build of the JVM, so it cannot be shipped. Instead, the first node lists the classes that it
+/// loads, and another JVM archives them while the tests run. A failure only makes later starts
+/// slower.
+final class ClassArchive {
+
+    private static final System.Logger LOG = System.getLogger(ClassArchive.class.getName());
+    private static final long TIMEOUT_SECONDS = 60;
+
+    /// The archives that this JVM has begun to create. Each is attempted once.
+    private static final Set<Path> ATTEMPTED = ConcurrentHashMap.newKeySet();
+
+    private final JavaInstallation java;
+    private final ServerFiles files;
+    private final Path archive;
+    private final Path classList;
+    private final boolean exists;
+    private volatile CompletableFuture<?> creation = CompletableFuture.completedFuture(true);
+
+    /// @param directory the node's temporary directory, for intermediate files
+    ClassArchive(JavaInstallation java, ServerFiles files, Path directory) {
+        this.java = java;
+        this.files = files;
+        archive = files.classArchive(java);
+        classList = directory.resolve("classes.txt");
+        exists = Files.exists(archive);
+    }
+
+    /// Returns the option that makes the node use the archive, or list its classes if there is
+    /// none.
+    String jvmOption() {
+        return exists ? "-XX:SharedArchiveFile=" + archive : "-XX:DumpLoadedClassList=" + classList;
+    }
+
+    /// Starts to create the archive if it is missing, and returns the process that does so.
+    Optional<Process> createIfMissing() {
+        if (exists || !ATTEMPTED.add(archive)) {
+            return Optional.empty();
+        }
+        try {
+            // The node keeps appending to its list, so the last line may be incomplete.
+            var listed = Files.readString(classList);
+            var input = classList.resolveSibling("archived.txt");
+            Files.writeString(input, listed.substring(0, listed.lastIndexOf('\n') + 1));
+            var output = classList.resolveSibling("classes.jsa");
+            var options = new ArrayList<>(files.jvmOptions());
+            options.addAll(
+                    List.of(
+                            "-Xshare:dump",
+                            "-XX:+AOTClassLinking",
+                            "-XX:SharedClassListFile=" + input,
+                            "-XX:SharedArchiveFile=" + output));
+            var process =
+                    java.process(options)
+                            .redirectErrorStream(true)
+                            .redirectOutput(Redirect.DISCARD)
+                            .start();
+            creation =
+                    CompletableFuture.runAsync(
+                            () -> install(process, output), ServerProcess::startDaemon);
+            // Otherwise short runs that never close their server would never get an archive.
+            Runtime.getRuntime().addShutdownHook(new Thread(this::awaitCreation));
+            return Optional.of(process);
+        } catch (IOException e) {
+            warn(e);
+            return Optional.empty();
+        }
+    }
+
+    /// Waits for at most a minute until the creation, if any, has ended.
+    void awaitCreation() {
+        creation.join();
+    }
+
+    private void install(Process process, Path output) {
+        process.onExit().completeOnTimeout(process, TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+        var exitCode = process.destroyForcibly().onExit().join().exitValue();
+        if (exitCode != 0) {
+            warn("java -Xshare:dump exited with code " + exitCode);
+            return;
+        }
+        try (var in = Files.newInputStream(output)) {
+            ServerFiles.install(in, archive);
+        } catch (IOException e) {
+            warn(e);
+        }
+    }
+
+    private void warn(Object cause) {
+        LOG.log(
+                System.Logger.Level.WARNING,
+                "Cannot create {0}, so test servers will start more slowly: {1}",
+                archive,
+                cause);
+    }
+}

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.testing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.util.List;
+import java.util.Properties;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/// Tests that a server leaves nothing behind, however it or its parent ends.
+@Tag("long")
+@Timeout(180)
+class ServerLifecycleIT {
+
+    @TempDir Path directory;
+
+    /// A test JVM that never closes its server.
+    static final class Parent {
+        public static void main(String[] args) throws IOException {
+            System.out.println(
+                    WeirTestServer.builder().topic("orders", 3).start().bootstrapServers());
+            System.in.read();
+        }
+    }
+
+    @Test
+    void leavesNothingFiveSecondsAfterParentIsKilled() throws Exception {
+        var parent = startParent();
+        try {
+            ClientChecks.assertServesTransactions(parent.inputReader().readLine(), "orders");
+            killAndAssertNothingIsLeft(parent);
+        } finally {
+            parent.destroyForcibly();
+        }
+    }
+
+    @Test
+    void leavesNothingIfParentIsKilledDuringStart() throws Exception {
+        var parent = startParent();
+        try {
+            await(
+                    Duration.ofMinutes(1),
+                    () ->
+                            serverDirectories().stream()
+                                    .anyMatch(each -> Files.exists(each.resolve("node-1"))));
+            killAndAssertNothingIsLeft(parent);
+        } finally {
+            parent.destroyForcibly();
+        }
+    }
+
+    @Test
+    void failedStartReportsCauseAndLeavesNoProcess() throws IOException {
+        assertThatThrownBy(WeirTestServer.builder().setting("num.partition", "3")::start)
+                .hasMessageContaining("num.partitions")
+                .hasMessageNotContaining("weir.properties");
+        assertThatThrownBy(WeirTestServer.builder().jvmOptions("-XX:+Unknown")::start)
+                .hasMessageContaining("Unrecognized VM option");
+        assertThatThrownBy(WeirTestServer.builder().startTimeout(Duration.ofMillis(1))::start)
+                .hasMessageContaining("not ready after 1 ms");
+        Files.writeString(directory.resolve("release"), "JAVA_VERSION=\"21.0.4\"\n");
+        assertThatThrownBy(WeirTestServer.builder().javaHome(directory)::start)
+                .hasMessageContainingAll("needs Java 25", directory.toString(), "JDK25_HOME");
+        assertThat(ProcessHandle.current().children()).isEmpty();
+    }
+
+    @Test
+    void unpacksConcurrentlyAndRestoresDamagedCache() throws Exception {
+        Callable<ServerFiles> unpack = () -> ServerFiles.unpack(directory);
+        try (var threads = Executors.newCachedThreadPool()) {
+            for (var result : threads.invokeAll(List.of(unpack, unpack, unpack))) {
+                assertThat(result.get().files()).allMatch(Files::exists);
+            }
+        }
+        var files = unpack.call().files();
+        var content = Files.readAllBytes(files.getLast());
+        Files.write(files.getLast(), new byte[1]);
+        Files.delete(files.getFirst());
+        var unused = age(Files.createDirectory(directory.resolve("weir-server-0")));
+
+        unpack.call();
+
+        assertThat(Files.readAllBytes(files.getLast())).isEqualTo(content);
+        assertThat(files.getFirst()).exists();
+        assertThat(unused).doesNotExist();
+    }
+
+    /// Starts a parent with an empty cache, in an environment that would break the node.
+    private Process startParent() throws IOException {
+        var builder =
+                new ProcessBuilder(
+                        System.getProperty("java.home") + "/bin/java",
+                        "-XX:TieredStopAtLevel=1",
+                        "-XX:-UsePerfData",
+                        "-Djava.io.tmpdir=" + Files.createDirectory(temporary()),
+                        "-Dweir.test.cache.dir=" + directory.resolve("the cache"),
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Parent.class.getName());
+        builder.environment().put("JAVA_TOOL_OPTIONS", "-XX:+UseSerialGC");
+        return builder.redirectError(Redirect.INHERIT).start();
+    }
+
+    private void killAndAssertNothingIsLeft(Process parent) throws IOException {
+        // A later server deletes abandoned directories, but not that of a running node.
+        var running = age(serverDirectories().getFirst());
+        age(ServerDirectory.create(temporary(), new Properties()));
+        Directories.delete(ServerDirectory.create(temporary(), new Properties()));
+        assertThat(serverDirectories()).containsExactly(running);
+        var children = parent.descendants().toList();
+        assertThat(children).isNotEmpty();
+
+        try {
+            parent.toHandle().destroyForcibly();
+
+            // An orphan that init has not yet waited for counts as alive, but has no command.
+            await(
+                    Duration.ofSeconds(5),
+                    () -> children.stream().allMatch(child -> child.info().command().isEmpty()));
+            assertThat(temporary()).isEmptyDirectory();
+        } finally {
+            children.forEach(ProcessHandle::destroyForcibly);
+        }
+    }
+
+    private Path temporary() {
+        return directory.resolve("temporary files");
+    }
+
+    private List<Path> serverDirectories() {
+        return Directories.list(temporary(), "*");
+    }
+
+    private static Path age(Path path) throws IOException {
+        return Files.setLastModifiedTime(path, FileTime.fromMillis(0));
+    }
+
+    private static void await(Duration timeout, BooleanSupplier condition) {
+        var startNs = System.nanoTime();
+        while (!condition.getAsBoolean()) {
+            assertThat(Duration.ofNanos(System.nanoTime() - startNs)).isLessThan(timeout);
+            LockSupport.parkNanos(10_000_000);
+        }
+    }
+}
