@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +28,17 @@ final class ProcessWatcher {
     /// A JVM that is out of file descriptors reports every process as ended, so this first checks
     /// for the `/proc` directory, which needs no descriptor.
     private static boolean exists(long pid) {
-        return Files.exists(Path.of("/proc", String.valueOf(pid)))
-                || ProcessHandle.of(pid).isPresent();
+        var directory = Path.of("/proc", String.valueOf(pid));
+        return Files.exists(directory) ? !isZombie(directory) : ProcessHandle.of(pid).isPresent();
+    }
+
+    /// A process that has ended stays listed until its parent waits for it, which the first process
+    /// of many containers never does.
+    private static boolean isZombie(Path directory) {
+        try {
+            return Files.readString(directory.resolve("status")).contains("\nState:\tZ");
+        } catch (IOException e) {
+            return false;
+        }
     }
 }
