@@ -7,7 +7,7 @@ weir_is_jdk25() {
 }
 
 weir_find_jdk25() {
-    for home in "${JAVA_HOME-}" "${JDK25_HOME-}" "${JAVA_HOME_25_X64-}"; do
+    for home in "${JAVA_HOME-}" "${JDK25_HOME-}" "${JAVA_HOME_25_X64-}" "${JAVA_HOME_25_ARM64-}"; do
         if weir_is_jdk25 "$home"; then echo "$home"; return 0; fi
     done
     if javac=$(command -v javac 2>/dev/null); then
@@ -15,6 +15,8 @@ weir_find_jdk25() {
         if weir_is_jdk25 "$home"; then echo "$home"; return 0; fi
     fi
     for home in /usr/lib/jvm/* /usr/java/* /opt/java/* /opt/jdk* \
+        /Library/Java/JavaVirtualMachines/*/Contents/Home "$HOME"/Library/Java/JavaVirtualMachines/*/Contents/Home \
+        /opt/homebrew/opt/openjdk*/libexec/openjdk.jdk/Contents/Home \
         "$HOME"/.sdkman/candidates/java/* "$HOME"/.jdks/* "$HOME"/.asdf/installs/java/* \
         "$HOME"/.local/share/mise/installs/java/*; do
         if weir_is_jdk25 "$home"; then echo "$home"; return 0; fi

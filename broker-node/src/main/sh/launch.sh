@@ -57,6 +57,9 @@ else
         *) export LC_ALL=en_US.UTF-8 ;;
     esac
 fi
+# Huge pages reduce page faults, which saves 30 ms in 'weir topic list'. The option is not in cli.jvm, because JVMs on
+# other systems than Linux reject it.
+[ $kind = server ] || jvm="-XX:+UseTransparentHugePages $jvm"
 # The JVM expects the jars at the path that the AOT cache recorded. If they are missing, it checks again for every class
 # (JDK-8376576), which costs 40 ms per command. /proc/self/fd/9 provides the same path in every process.
 exec 9<"$home"

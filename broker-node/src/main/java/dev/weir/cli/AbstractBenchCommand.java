@@ -7,9 +7,6 @@ import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Option;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
@@ -91,22 +88,22 @@ abstract class AbstractBenchCommand extends ClientCommand {
             throw new CommandFailedException("--records and --record-size must be 1 or more");
         }
         var partitions = client.admin().describeTopic(topic).partitions().size();
-        nodesCpuStartSeconds = ProcessCpu.seconds(pids);
+        nodesCpuStartSeconds = cpuSeconds(pids);
         var measurement = measure(client, partitions);
         var gigabytes = measurement.bytes() / BYTES_PER_GB;
-        var clientCpu = (ProcessCpu.ownSeconds() - clientCpuStartSeconds) / gigabytes;
+        var clientCpu = (ownCpuSeconds() - clientCpuStartSeconds) / gigabytes;
         Double totalCpu =
                 pids.isEmpty()
                         ? null
-                        : clientCpu + (ProcessCpu.seconds(pids) - nodesCpuStartSeconds) / gigabytes;
+                        : clientCpu + (cpuSeconds(pids) - nodesCpuStartSeconds) / gigabytes;
         report(measurement, clientCpu, totalCpu);
     }
 
     /// Ends the warm-up, so that CPU time is measured from now instead of from process start. May
     /// be called from any thread that [#measure] waits for.
     final void endWarmUp() {
-        clientCpuStartSeconds = ProcessCpu.ownSeconds();
-        nodesCpuStartSeconds = ProcessCpu.seconds(pids);
+        clientCpuStartSeconds = ownCpuSeconds();
+        nodesCpuStartSeconds = cpuSeconds(pids);
     }
 
     private void report(Measurement measurement, double clientCpu, @Nullable Double totalCpu) {
@@ -169,47 +166,26 @@ abstract class AbstractBenchCommand extends ClientCommand {
         return values;
     }
 
-    /// Reads the CPU time of processes from `/proc/PID/stat` (see proc(5)): user plus system time
-    /// of all threads since the process started.
-    private static final class ProcessCpu {
-
-        /// `USER_HZ`, which is 100 in every Linux ABI for x86-64.
-        private static final double TICKS_PER_SECOND = 100;
-
-        /// The field's index, counted from the field after the command name (field 3 in proc(5)).
-        private static final int UTIME = 11;
-
-        private static final int STIME = 12;
-
-        private ProcessCpu() {}
-
-        /// Returns the CPU seconds that this process has used, including JVM startup.
-        static double ownSeconds() {
-            return seconds("self");
-        }
-
-        /// Returns the total CPU seconds of the given processes.
-        ///
-        /// @throws CommandFailedException if one of them is not running
-        static double seconds(List<Long> pids) {
-            return pids.stream().mapToDouble(pid -> seconds(String.valueOf(pid))).sum();
-        }
-
-        private static double seconds(String pid) {
-            try {
-                var stat = Files.readString(Path.of("/proc", pid, "stat"));
-                // The command name is in parentheses and may contain any character, so search for
-                // the last ')'.
-                var fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-                return (Long.parseLong(fields[UTIME]) + Long.parseLong(fields[STIME]))
-                        / TICKS_PER_SECOND;
-            } catch (IOException e) {
+    /// Returns the user and system CPU seconds that the given processes have used since they
+    /// started.
+    ///
+    /// @throws CommandFailedException if one of them is not running
+    private static double cpuSeconds(List<Long> pids) {
+        var totalNs = 0L;
+        for (var pid : pids) {
+            var used = ProcessHandle.of(pid).flatMap(process -> process.info().totalCpuDuration());
+            if (used.isEmpty()) {
                 throw new CommandFailedException(
                         "there is no process "
                                 + pid
-                                + ": --pids must list the process ids of running nodes",
-                        e);
+                                + ": --pids must list the process ids of running nodes");
             }
+            totalNs += used.get().toNanos();
         }
+        return totalNs / 1e9;
+    }
+
+    private static double ownCpuSeconds() {
+        return cpuSeconds(List.of(ProcessHandle.current().pid()));
     }
 }

@@ -15,7 +15,6 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -125,10 +124,7 @@ final class DevClusterDirectory {
             PrivateDirectories.create(nodeDirectory);
             var draft = nodeDirectory.resolve(DRAFT_NAME);
             // The settings may contain secrets.
-            Files.createFile(
-                    draft,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rw-------")));
+            Files.createFile(draft, PrivateDirectories.fileAttributes(draft));
             Files.writeString(draft, configText(id, ports.get(id - 1), options));
             voters.add(
                     NodeDirectoryInitializer.format(BrokerConfig.load(draft), clusterId)
@@ -171,6 +167,10 @@ final class DevClusterDirectory {
             settings.put("insecure.listeners", "client");
         }
         settings.putAll(new TreeMap<>(options.settings()));
+        // Validate first, so that an error does not name a file that the user never wrote.
+        var texts = new LinkedHashMap<String, String>();
+        settings.forEach((key, value) -> texts.put(key, value.toString()));
+        var _ = BrokerConfig.of(texts);
         var text =
                 new StringBuilder(
                         "# Written by 'weir dev'. docs/reference/configuration.md lists every"

@@ -12,6 +12,7 @@ import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -43,9 +44,18 @@ final class LocalNodeProcess {
     /// @param jvmOptions the node's JVM options, including the heap size
     static LocalNodeProcess start(Path config, List<String> jvmOptions) {
         var log = config.resolveSibling("server.log");
+        // From plain jars, the codecs unpack native libraries, which a node does not delete.
+        var temporary = config.toAbsolutePath().resolveSibling("native-libraries");
+        var options = new ArrayList<>(jvmOptions);
+        if (SelfLauncher.usesPlainJars()) {
+            DevClusterDirectory.delete(temporary);
+            if (temporary.toFile().mkdir()) {
+                options.add("-Djava.io.tmpdir=" + temporary);
+            }
+        }
         var builder =
                 SelfLauncher.process(
-                                jvmOptions,
+                                options,
                                 List.of(
                                         "server",
                                         "--config",

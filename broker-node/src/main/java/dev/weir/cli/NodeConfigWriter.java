@@ -6,12 +6,12 @@ import dev.weir.broker.config.Listener;
 import dev.weir.broker.config.VoterConfig;
 import dev.weir.cli.cert.ClusterDirectory;
 import dev.weir.cli.cert.NodeHost;
+import dev.weir.metadata.identity.PrivateDirectories;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -78,9 +78,7 @@ final class NodeConfigWriter {
             }
         }
         var file = file(directory, node);
-        Files.createFile(
-                file,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        Files.createFile(file, PrivateDirectories.fileAttributes(file));
         Files.writeString(file, text + extraLines);
         return NodeDirectoryInitializer.format(BrokerConfig.load(file), clusterId);
     }

@@ -32,6 +32,11 @@ final class SelfLauncher {
 
     private SelfLauncher() {}
 
+    /// Returns whether Weir runs from a class path instead of the single-file binary.
+    static boolean usesPlainJars() {
+        return System.getProperty(LAUNCHER) == null;
+    }
+
     /// Returns the heap options for a node. Returns none if the user's JVM options already set a
     /// size, because a JVM does not start with `-Xmx` below `-Xms`.
     ///

@@ -10,6 +10,7 @@ import dev.weir.cli.backup.core.BackupSegment;
 import dev.weir.log.checkpoint.ChecksummedFrame;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.identity.AtomicFile;
+import dev.weir.metadata.identity.PrivateDirectories;
 
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,6 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Optional;
@@ -55,7 +55,7 @@ public final class BackupDirectory implements AutoCloseable {
     public static BackupDirectory openForWriting(Path root) {
         try {
             if (Files.notExists(root)) {
-                createPrivateDirectory(root);
+                PrivateDirectories.create(root);
                 AtomicFile.syncParent(root);
             }
             requireBackupOrEmpty(root);
@@ -78,11 +78,6 @@ public final class BackupDirectory implements AutoCloseable {
         } catch (IOException e) {
             throw BackupException.cannotRead(file, e);
         }
-    }
-
-    private static void createPrivateDirectory(Path directory) throws IOException {
-        var ownerOnly = PosixFilePermissions.fromString("rwx------");
-        var _ = Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(ownerOnly));
     }
 
     private static void requireBackupOrEmpty(Path root) throws IOException {
@@ -173,7 +168,7 @@ public final class BackupDirectory implements AutoCloseable {
         write(CHECKPOINT, checkpoint);
         try {
             // The root may have been created by the operator, with wider permissions.
-            createPrivateDirectory(root.resolve(SEGMENTS));
+            PrivateDirectories.create(root.resolve(SEGMENTS));
             var used = new HashSet<>(completed.files());
             used.addAll(checkpoint.files());
             deleteSegmentsExcept(used);
@@ -209,8 +204,7 @@ public final class BackupDirectory implements AutoCloseable {
             AtomicFile.write(
                     root.resolve(name),
                     ManifestCodec.encode(manifest),
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rw-------")));
+                    PrivateDirectories.fileAttributes(root));
         } catch (QuorumException.Io e) {
             throw BackupException.cannotWrite(
                     root.resolve(name), Objects.requireNonNullElse(e.getCause(), e));

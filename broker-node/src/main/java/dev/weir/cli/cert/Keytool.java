@@ -163,7 +163,10 @@ final class Keytool {
         long backdatingSeconds = Duration.ofDays(days).minus(validity).toSeconds();
         var command = new ArrayList<String>();
         command.add(
-                Path.of(System.getProperty("java.home"), "bin", "keytool").toRealPath().toString());
+                Path.of(System.getProperty("java.home"), "bin")
+                        .toRealPath()
+                        .resolve("keytool")
+                        .toString());
         command.addAll(
                 List.of(
                         "-J-Xmx64m",

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.UUID;
 
 /// Identifies one boot of the operating system. If the ID is unchanged after a process restarts,
 /// the machine did not reboot, so unflushed writes are still in the page cache.
@@ -16,6 +17,7 @@ public record BootId(String value) {
 
     private static final Path FILE = Path.of("/proc/sys/kernel/random/boot_id");
     private static final int MAX_CHARS = 128;
+    private static final BootId OF_THIS_PROCESS = new BootId(UUID.randomUUID().toString());
 
     /// Rejects a blank or oversized value with an [IllegalArgumentException].
     public BootId {
@@ -28,7 +30,8 @@ public record BootId(String value) {
         }
     }
 
-    /// Returns the boot ID of the running system. Requires Linux.
+    /// Returns the boot ID of the running system. On a system that does not provide one, each
+    /// process has its own, so recovery treats every crash as a power loss.
     public static BootId ofThisMachine() {
         return readFrom(FILE);
     }
@@ -37,7 +40,7 @@ public record BootId(String value) {
         try {
             return new BootId(Files.readString(file).strip());
         } catch (NoSuchFileException _) {
-            throw new LogException.MissingFileException(file);
+            return OF_THIS_PROCESS;
         } catch (IOException e) {
             throw new LogException.DiskFailedException(file, "read", e);
         }

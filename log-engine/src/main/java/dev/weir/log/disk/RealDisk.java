@@ -22,7 +22,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/// Implements [Disk] on a Linux file system with `java.nio`.
+/// Implements [Disk] with `java.nio`. On a file system that is not POSIX, as on Windows,
+/// directories inherit their permissions and cannot be flushed.
 ///
 /// Stateless; one instance can serve any number of directories. It does not remember errors; wrap
 /// it in a [FailStopDisk] for that.
@@ -109,7 +110,11 @@ public final class RealDisk implements Disk {
     @Override
     public void createDirectories(Path directory) {
         try {
-            Files.createDirectories(directory, OWNER_ONLY);
+            if (isPosix(directory)) {
+                Files.createDirectories(directory, OWNER_ONLY);
+            } else {
+                Files.createDirectories(directory);
+            }
         } catch (IOException e) {
             throw IoExceptionMapper.of(directory, "createDirectories", e);
         }
@@ -135,11 +140,18 @@ public final class RealDisk implements Disk {
 
     @Override
     public void syncDirectory(Path directory) {
+        if (!isPosix(directory)) {
+            return;
+        }
         try (var channel = openDirectory(directory)) {
             channel.force(true);
         } catch (IOException e) {
             throw IoExceptionMapper.ofFlush(directory, "syncDirectory", e);
         }
+    }
+
+    private static boolean isPosix(Path path) {
+        return path.getFileSystem().supportedFileAttributeViews().contains("posix");
     }
 
     private static FileChannel openDirectory(Path directory) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.ShutdownStateMarker.PreviousShutdown;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
@@ -254,8 +253,10 @@ class DirectoryCheckpointFilesTest {
     void readsStableBootId(@TempDir Path temporary) throws IOException {
         assertThat(BootId.ofThisMachine()).isEqualTo(BootId.ofThisMachine());
         var file = temporary.resolve("boot_id");
-        assertThatThrownBy(() -> BootId.readFrom(file))
-                .isInstanceOf(LogException.MissingFileException.class);
+        assertThat(BootId.readFrom(file))
+                .as("without /proc")
+                .isEqualTo(BootId.readFrom(file))
+                .isNotEqualTo(BootId.ofThisMachine());
         Files.writeString(file, "abc\n");
         assertThat(BootId.readFrom(file)).isEqualTo(new BootId("abc"));
     }

@@ -56,8 +56,12 @@ public final class AtomicFile {
         }
     }
 
-    /// Fsyncs a directory, which makes creations, renames and deletions in it durable.
+    /// Fsyncs a directory, which makes creations, renames and deletions in it durable. Does nothing
+    /// on Windows, where Java cannot open a directory.
     public static void syncDirectory(Path directory) {
+        if (!PrivateDirectories.isPosix(directory)) {
+            return;
+        }
         try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         } catch (IOException e) {
