@@ -52,8 +52,8 @@ public final class MetadataDirectory implements AutoCloseable {
 
     /// Formats an empty or missing directory. The result is durable on return.
     ///
-    /// A crash during formatting leaves a directory without `meta.properties`. It counts as
-    /// unformatted and must be emptied before the next attempt.
+    /// It can be repeated after a crash. The temporary identity file is created first and renamed
+    /// last, so it marks the remains of an interrupted attempt.
     ///
     /// @param identity the identity, which is written last
     /// @param prepare creates the files that the directory needs before its first start
@@ -63,16 +63,41 @@ public final class MetadataDirectory implements AutoCloseable {
             Path path, DirectoryIdentity identity, BiConsumer<Path, DirectoryIdentity> prepare) {
         try {
             PrivateDirectories.create(path);
+            var marker = path.resolve(IDENTITY_FILE + ".tmp");
+            boolean wasInterrupted = Files.exists(marker);
             try (var entries = Files.newDirectoryStream(path)) {
                 for (var entry : entries) {
-                    throw new QuorumException.NotEmpty(path, String.valueOf(entry.getFileName()));
+                    boolean isRemainder =
+                            wasInterrupted
+                                    && (entry.equals(marker) || entry.equals(raftPath(path)));
+                    if (!isRemainder && !entry.endsWith("lost+found")) {
+                        throw new QuorumException.NotEmpty(
+                                path, String.valueOf(entry.getFileName()));
+                    }
                 }
             }
+            deleteTree(raftPath(path));
+            Files.write(marker, new byte[0]);
+            AtomicFile.syncDirectory(path);
         } catch (IOException e) {
             throw new QuorumException.Io(path, "create", e);
         }
         prepare.accept(path, identity);
         MetaProperties.write(path, identity);
+    }
+
+    /// Deletes a subdirectory of a metadata directory with its contents, if it exists.
+    public static void deleteTree(Path root) {
+        if (!Files.exists(root)) {
+            return;
+        }
+        try (var files = Files.walk(root)) {
+            for (var file : files.toList().reversed()) {
+                Files.delete(file);
+            }
+        } catch (IOException e) {
+            throw new QuorumException.Io(root, "delete", e);
+        }
     }
 
     /// Reads a formatted directory's identity without locking it.

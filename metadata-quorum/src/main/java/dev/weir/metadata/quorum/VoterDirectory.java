@@ -78,25 +78,12 @@ public record VoterDirectory(Path path) {
         try (var held = MetadataDirectory.open(path, nodeId, clusterId)) {
             // Until the new id is written, the marker keeps the old id from voting without its log.
             markRemoved();
-            deleteTree(path.resolve(PREVIOUS_LOG));
+            MetadataDirectory.deleteTree(path.resolve(PREVIOUS_LOG));
             RaftGroupDirectory.moveLog(held, path.resolve(PREVIOUS_LOG));
             new VoterIntegrityFile(path).write(VoterIntegrityState.EMPTY);
             var identity = new DirectoryIdentity(clusterId, nodeId, UUID.randomUUID());
             RaftGroupDirectory.format(path, identity);
             held.replaceIdentity(identity);
-        }
-    }
-
-    private static void deleteTree(Path root) {
-        if (!Files.exists(root)) {
-            return;
-        }
-        try (var files = Files.walk(root)) {
-            for (var file : files.toList().reversed()) {
-                Files.delete(file);
-            }
-        } catch (IOException e) {
-            throw new QuorumException.Io(root, "delete", e);
         }
     }
 }
