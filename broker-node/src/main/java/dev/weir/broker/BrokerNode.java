@@ -8,7 +8,6 @@ import dev.weir.broker.catalog.ServerIdentity;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.LoopbackCheck;
-import dev.weir.broker.config.VoterConfig;
 import dev.weir.broker.controller.IncarnationProbe;
 import dev.weir.broker.dns.PeerDnsPrefetcher;
 import dev.weir.broker.fetch.wire.RepairFetcher;
@@ -127,6 +126,7 @@ public final class BrokerNode implements AutoCloseable {
     private @Nullable ServiceWiring services;
     private @Nullable BrokerLifecycleManager membership;
     private @Nullable PartitionRegistry partitions;
+    private @Nullable CompletableFuture<?> startOutcome;
     private volatile boolean hasStartFailed;
 
     private BrokerNode(
@@ -188,6 +188,9 @@ public final class BrokerNode implements AutoCloseable {
                             halt,
                             authenticator,
                             authorizer);
+            if (!config.initialNodes().isEmpty()) {
+                var _ = new NodeDirectories(config).format(config.clusterId());
+            }
             node.open(opener);
             return node;
         } catch (RuntimeException e) {
@@ -328,9 +331,19 @@ public final class BrokerNode implements AutoCloseable {
                 services,
                 authentication,
                 new NodeProbes(
-                        config.nodeId(), state, stallMonitor::areEventLoopsStalled, source::image));
+                        config.nodeId(),
+                        state,
+                        stallMonitor::areEventLoopsStalled,
+                        source::image,
+                        metadata::readinessFailure));
         membership = join(data, retention, metadata, stallMonitor, requests);
-        var _ = membership.live().thenRun(this::onReady);
+        var voterChanges = services.voterChanges();
+        var ready =
+                membership
+                        .live()
+                        .thenRun(this::onReady)
+                        .thenRun(() -> metadata.enableVoterReplacement(voterChanges));
+        startOutcome = CompletableFuture.anyOf(ready, metadata.startFailure());
     }
 
     private void monitorCertificates() {
@@ -418,7 +431,7 @@ public final class BrokerNode implements AutoCloseable {
         var identity =
                 new IncarnationProbe(
                         data.startupState().incarnation(),
-                        ComponentConfigs.endpoint(config.internalAdvertisedAddress()),
+                        config.internalAdvertisedAddress().toEndpoint(),
                         metadata.channels()::open);
         metadata.setIdentityProbe(identity);
         problems.addSource(
@@ -553,7 +566,7 @@ public final class BrokerNode implements AutoCloseable {
                 new TopicDefaultsReporter(
                         source.gateway(),
                         config.nodeId(),
-                        config.quorumVoters().stream().map(VoterConfig::nodeId).toList(),
+                        config.initialVoterIds(),
                         config.dynamicDefaults());
         shutdown.add(Component.CONFIG_REPORTER, reporter::close);
         Consumer<ClusterImage> onApplied =
@@ -637,7 +650,7 @@ public final class BrokerNode implements AutoCloseable {
     /// @throws BrokerStartException if the node can never become ready; it is then closed
     public void awaitReady() {
         try {
-            required(membership).live().join();
+            required(startOutcome).join();
         } catch (CompletionException | CancellationException e) {
             hasStartFailed = state.stage() != NodeReadiness.Stage.STOPPING;
             var cause =

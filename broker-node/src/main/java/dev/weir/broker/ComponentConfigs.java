@@ -4,14 +4,12 @@ package dev.weir.broker;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.ConfigException;
-import dev.weir.broker.config.HostPort;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.log.LogDirectoryConfig;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerSettings;
@@ -165,8 +163,8 @@ final class ComponentConfigs {
                 config.nodeId(),
                 start.incarnation(),
                 0,
-                endpoint(config.advertisedAddress()),
-                endpoint(config.internalAdvertisedAddress()),
+                config.advertisedAddress().toEndpoint(),
+                config.internalAdvertisedAddress().toEndpoint(),
                 Optional.ofNullable(config.find(BrokerConfigKey.BROKER_RACK)),
                 start.directories(),
                 FeatureLevelSet.MIN_WEIR_VERSION_LEVEL,
@@ -236,9 +234,5 @@ final class ComponentConfigs {
                 ? configured
                 : Math.max(
                         PRODUCE_CREDIT_BYTES, config.get(BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES));
-    }
-
-    static Endpoint endpoint(HostPort address) {
-        return new Endpoint(address.host(), address.port());
     }
 }

@@ -73,7 +73,7 @@ record KafkaAdapterFactory(
             new GatewayApis(gateway, handlers).register();
         }
         var advertised = address == null ? dependencies.config().advertisedAddress() : address;
-        return new KafkaAdapter(context, handlers, streams, ComponentConfigs.endpoint(advertised));
+        return new KafkaAdapter(context, handlers, streams, advertised.toEndpoint());
     }
 
     private KafkaClusterView view(@Nullable Endpoint gateway) {

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.admin.VoterChangeService;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.HostPort;
+import dev.weir.broker.controller.FormationGrpcHandler;
 import dev.weir.broker.controller.QuorumRoleClient;
 import dev.weir.broker.controller.QuorumRoleGrpcHandler;
 import dev.weir.broker.controller.SwitchableMetadataSource;
@@ -25,6 +27,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -92,7 +95,23 @@ final class NodeMetadataAccess implements AutoCloseable {
         return List.of(
                 voterServices.controllerService(),
                 voterServices.feedService(),
+                new FormationGrpcHandler(roles.formation()::state).bindService(),
                 new QuorumRoleGrpcHandler(config.clusterId(), roles).bindService());
+    }
+
+    /// See [QuorumRoleManager#startFailure].
+    CompletableFuture<?> startFailure() {
+        return roles.startFailure();
+    }
+
+    /// See [LostVoterReplacer#enable].
+    void enableVoterReplacement(VoterChangeService voterChanges) {
+        roles.enableVoterReplacement(voterChanges);
+    }
+
+    /// See [QuorumRoleManager#readinessFailure].
+    Optional<String> readinessFailure() {
+        return roles.readinessFailure();
     }
 
     /// Describes the condition that a starting node waits for, in one line. May block for seconds.
@@ -101,7 +120,8 @@ final class NodeMetadataAccess implements AutoCloseable {
             // Such a node probes only while it waits, so that TLS costs it nothing otherwise.
             tlsMonitor.refresh(TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
         }
-        return describeQuorum() + tlsMonitor.failure().map(failure -> "; " + failure).orElse("");
+        return roles.formation().blocker().orElseGet(this::describeQuorum)
+                + tlsMonitor.failure().map(failure -> "; " + failure).orElse("");
     }
 
     private boolean hasTls() {
@@ -121,6 +141,11 @@ final class NodeMetadataAccess implements AutoCloseable {
             var refusal = source.feedRefusal();
             if (refusal.isPresent()) {
                 return "no metadata received yet; refused by " + refusal.get();
+            }
+            if (!config.initialNodes().isEmpty()) {
+                return "the cluster exists, but this node's metadata directory is not a voter and"
+                        + " no metadata was received yet; start a majority of the voters, or see"
+                        + " docs/guides/disaster-recovery.md if their disks are lost";
             }
             var bootstrap = config.find(BrokerConfigKey.CLUSTER_BOOTSTRAP);
             return bootstrap == null
@@ -180,10 +205,13 @@ final class NodeMetadataAccess implements AutoCloseable {
         return hasTls() ? tlsMonitor.problem() : Optional.empty();
     }
 
-    /// Returns why TLS or the checks between voters keep this node from starting, in one line for
-    /// an operator.
+    /// Returns why TLS, cluster formation or the checks between voters keep this node from
+    /// starting, in one line for an operator.
     Optional<String> startBlocker() {
-        return tlsMonitor.failure().or(() -> quorum().flatMap(MetadataQuorum::admissionBlocker));
+        return tlsMonitor
+                .failure()
+                .or(roles.formation()::blocker)
+                .or(() -> quorum().flatMap(MetadataQuorum::admissionBlocker));
     }
 
     /// Returns whether this process has already logged that its disk is an older copy.

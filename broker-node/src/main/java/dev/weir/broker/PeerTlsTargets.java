@@ -2,7 +2,6 @@
 package dev.weir.broker;
 
 import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.peer.PeerTlsMonitor.Target;
 import dev.weir.metadata.common.Endpoint;
@@ -51,15 +50,10 @@ record PeerTlsTargets(
                                                 isCutOff || isDown(image, nodeId)));
                             }
                         });
-        var bootstrap = config.find(BrokerConfigKey.CLUSTER_BOOTSTRAP);
-        if (bootstrap != null && image.offset() == 0) {
-            bootstrap.forEach(
-                    address ->
-                            add.accept(
-                                    new Target(
-                                            "the node in cluster.bootstrap",
-                                            ComponentConfigs.endpoint(address),
-                                            true)));
+        var name = config.initialNodes().isEmpty() ? "the node in cluster.bootstrap" : "the node";
+        if (image.offset() == 0) {
+            config.bootstrapAddresses()
+                    .forEach(address -> add.accept(new Target(name, address.toEndpoint(), true)));
         }
         return List.copyOf(targets.values());
     }
@@ -85,11 +79,7 @@ record PeerTlsTargets(
                                                                                 voter)))));
         if (voters.isEmpty() && source.image().offset() == 0) {
             config.quorumVoters()
-                    .forEach(
-                            voter ->
-                                    voters.put(
-                                            voter.nodeId(),
-                                            ComponentConfigs.endpoint(voter.address())));
+                    .forEach(voter -> voters.put(voter.nodeId(), voter.address().toEndpoint()));
         }
         return voters;
     }

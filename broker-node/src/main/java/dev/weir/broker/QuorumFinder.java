@@ -2,7 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.config.HostPort;
 import dev.weir.broker.controller.KnownNodeAddresses;
 import dev.weir.broker.controller.QuorumRoleClient;
 import dev.weir.broker.metadata.MetadataSource;
@@ -43,18 +43,16 @@ final class QuorumFinder {
         this.voterConnections = voterConnections;
         this.config = config;
         this.channelFactory = channelFactory;
-        var bootstrap =
-                Optional.ofNullable(config.find(BrokerConfigKey.CLUSTER_BOOTSTRAP))
-                        .orElse(List.of());
+
         known =
                 new KnownNodeAddresses(
                         config.dataDir(),
-                        bootstrap.stream().map(ComponentConfigs::endpoint).toList());
+                        config.bootstrapAddresses().stream().map(HostPort::toEndpoint).toList());
     }
 
     /// Returns the internal addresses at which a voter may run.
     List<Endpoint> addresses() {
-        var own = ComponentConfigs.endpoint(config.internalAdvertisedAddress());
+        var own = config.internalAdvertisedAddress().toEndpoint();
         return known.all().stream().filter(address -> !address.equals(own)).toList();
     }
 

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.admin.VoterChangeService;
 import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.config.ConfigException;
 import dev.weir.broker.controller.ControllerChangeListener;
+import dev.weir.broker.controller.FormationClient;
 import dev.weir.broker.controller.ObserverMetadataReplica;
 import dev.weir.broker.controller.SwitchableMetadataSource;
+import dev.weir.broker.formation.ClusterFormation;
 import dev.weir.broker.metadata.QuorumRole;
 import dev.weir.broker.metadata.QuorumRoleAdmin;
 import dev.weir.mailbox.NamedThreadFactory;
@@ -16,6 +19,7 @@ import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.quorum.VoterDirectory;
 import dev.weir.metadata.quorum.peer.VoterConnections;
 import dev.weir.metadata.record.QuorumVoter;
@@ -47,6 +51,7 @@ import java.util.function.Supplier;
 ///
 /// | State | Quorum member | The node reads metadata from |
 /// |---|---|---|
+/// | Looking for its cluster (ADR 0038) | none | nowhere |
 /// | Observer | none | a voter's feed |
 /// | Waiting to be added | running, not in its own configuration | a voter's feed |
 /// | Voter | running | its member |
@@ -79,6 +84,9 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
     private final HaltCallback halt;
     private final VoterDirectory directory;
     private final QuorumFinder finder;
+    private final ClusterFormation formation;
+    private final LostVoterReplacer replacer;
+    private final CompletableFuture<Void> startFailure = new CompletableFuture<>();
     private final ScheduledThreadPoolExecutor thread =
             new ScheduledThreadPoolExecutor(1, new NamedThreadFactory("quorum-role"));
     private final List<Consumer<MetadataQuorum>> memberSettings = new CopyOnWriteArrayList<>();
@@ -108,12 +116,18 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         this.halt = halt;
         directory = new VoterDirectory(config.metadataDir());
         finder = new QuorumFinder(config, channelFactory, voterConnections);
+        formation =
+                new ClusterFormation(
+                        config,
+                        new NodeDirectories(config)::hasClusterData,
+                        new FormationClient(channelFactory)::describe);
+        replacer = new LostVoterReplacer(config.nodeId());
     }
 
     /// Takes the role that the metadata directory records, or the configured one if it records
     /// none.
     void start() {
-        if (directory.runsMember(!config.isObserver())) {
+        if (directory.runsMember(!config.isObserver() || formation.isInitialVoter())) {
             startMember();
         }
         var started = member;
@@ -133,6 +147,37 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         return Optional.ofNullable(member);
     }
 
+    /// Returns the node's progress in finding or forming its cluster.
+    ClusterFormation formation() {
+        return formation;
+    }
+
+    /// Returns a future that fails if the node can neither form nor join its cluster. It never
+    /// completes normally.
+    CompletableFuture<?> startFailure() {
+        return startFailure;
+    }
+
+    /// See [LostVoterReplacer#enable].
+    void enableVoterReplacement(VoterChangeService voterChanges) {
+        replacer.enable(voterChanges);
+    }
+
+    /// Returns the reason why the quorum cannot rely on this node while another one is stopped.
+    /// Does not block.
+    Optional<String> readinessFailure() {
+        var status = source.status();
+        if (status.leaderId().isEmpty()) {
+            return Optional.of("the metadata quorum has no leader");
+        }
+        if (isListedWithOtherDirectory(status, Optional.of(status.directoryId()))
+                || replacer.isReplacing()) {
+            return Optional.of("the node has not taken its place as a voter yet");
+        }
+        return member().filter(running -> running.quorum().isStale())
+                .map(_ -> "the node's metadata log is an older copy and is catching up");
+    }
+
     /// Applies `setting` to the current member and to every later one.
     void configureMembers(Consumer<MetadataQuorum> setting) {
         memberSettings.add(setting);
@@ -140,18 +185,22 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
     }
 
     private VoterMetadataAccess startMember() {
-        boolean hasQuorum =
-                config.find(BrokerConfigKey.CLUSTER_BOOTSTRAP) != null
-                        || directory.wasEverRemoved();
+        boolean hasQuorum = !config.bootstrapAddresses().isEmpty() || directory.wasEverRemoved();
         var quorum =
                 MetadataQuorum.start(
-                        ComponentConfigs.quorum(config, voterConnections, meters, hasQuorum),
+                        ComponentConfigs.quorum(
+                                config.withQuorumVoters(formation.quorumVoters()),
+                                voterConnections,
+                                meters,
+                                hasQuorum),
                         ConfigKeys::validate,
                         halt,
                         this::onMemberStopped);
-        memberSettings.forEach(setting -> setting.accept(quorum));
         var started = new VoterMetadataAccess(config, quorum);
         member = started;
+        // Applied after the member is visible, so that it cannot miss a setting that is added
+        // meanwhile.
+        memberSettings.forEach(setting -> setting.accept(quorum));
         // A new voter can become the controller at once, and must then read from its own member.
         var _ = quorum.subscribe(new ControllerChangeListener(this::checkSoonIfObserving));
         return started;
@@ -173,6 +222,11 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
     /// Returns no address while another process may be running as the voter with this node id, so
     /// that this one neither registers nor is rejected for good (ADR 0025).
     private List<Endpoint> feedAddresses() {
+        if (!formation.isFormed()) {
+            // The node must not register while it still reports that it has never belonged to a
+            // cluster.
+            return List.of();
+        }
         return member().filter(running -> running.quorum().mayBeDuplicate()).isPresent()
                 ? List.of()
                 : finder.addresses();
@@ -210,7 +264,25 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         }
     }
 
+    /// Looks for the cluster once, and starts the member if this node is an initial voter.
+    private void form() {
+        try {
+            formation.poll();
+            if (formation.isInitialVoter()) {
+                startMember();
+            }
+        } catch (ConfigException | QuorumException e) {
+            startFailure.completeExceptionally(e);
+        }
+    }
+
     private void check() {
+        if (!formation.isFormed()) {
+            form();
+        }
+        if (!formation.isFormed() || startFailure.isDone()) {
+            return;
+        }
         finder.remember(source);
         var running = member;
         var reason = stopReason;
@@ -222,7 +294,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                 leaveIfRemoved(running);
             }
         } else if (readFromFeed().isReceiving()) {
-            warnIfDiskWasReplaced();
+            checkForLostDirectory();
         } else if (finder.findLeader().isEmpty()) {
             finder.askConfiguredVoters();
         }
@@ -292,15 +364,20 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         LOG.info("This node was removed from the metadata quorum and continues as an observer");
     }
 
-    private void warnIfDiskWasReplaced() {
+    private boolean isListedWithOtherDirectory(QuorumStatus status, Optional<UUID> ownId) {
+        return status.voters().stream()
+                .filter(voter -> voter.nodeId() == config.nodeId())
+                .anyMatch(voter -> !ownId.equals(Optional.of(voter.directoryId())));
+    }
+
+    private void checkForLostDirectory() {
         var ownId = member().map(running -> running.quorum().identity().directoryId());
-        if (!hasLoggedReplacedDisk
-                && source.status().voters().stream()
-                        .anyMatch(
-                                voter ->
-                                        voter.nodeId() == config.nodeId()
-                                                && !ownId.equals(
-                                                        Optional.of(voter.directoryId())))) {
+        if (!isListedWithOtherDirectory(source.status(), ownId)) {
+            return;
+        }
+        if (!config.initialNodes().isEmpty()) {
+            replacer.request();
+        } else if (!hasLoggedReplacedDisk) {
             hasLoggedReplacedDisk = true;
             LOG.warn(
                     "The quorum lists this node with another metadata directory, so it runs as an"
@@ -330,7 +407,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                 new QuorumRole(
                         config.nodeId(),
                         quorum.map(running -> running.identity().directoryId()),
-                        ComponentConfigs.endpoint(config.quorumAdvertisedAddress()),
+                        config.quorumAdvertisedAddress().toEndpoint(),
                         source.status().voters().stream()
                                 .flatMap(
                                         voter ->
@@ -357,6 +434,9 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
     }
 
     private UUID prepareNow(List<QuorumVoter> voters, boolean validateOnly) {
+        if (!formation.isFormed()) {
+            throw new RefusedException("it has not found the cluster yet; check its log");
+        }
         VoterCandidateCheck.requireReachable(voters);
         var running = member;
         if (running == null) {

@@ -8,6 +8,7 @@ import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.admin.NodeStorageService;
 import dev.weir.broker.admin.RetentionChangeGuard;
 import dev.weir.broker.admin.SalvageService;
+import dev.weir.broker.admin.VoterChangeService;
 import dev.weir.broker.audit.AuditRecorder;
 import dev.weir.broker.audit.AuditService;
 import dev.weir.broker.audit.AuditTopic;
@@ -419,6 +420,11 @@ public final class ServiceWiring implements AutoCloseable {
                 TransactionServiceGrpc.bindService(
                         new TransactionGrpcHandler(service, streams, unary)));
         return service;
+    }
+
+    /// Returns the service that changes the voters of the metadata quorum.
+    VoterChangeService voterChanges() {
+        return adminServices.voters();
     }
 
     private void wireAdmin(

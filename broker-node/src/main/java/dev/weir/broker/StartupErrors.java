@@ -12,6 +12,8 @@ import dev.weir.metadata.BindErrorMessages;
 import dev.weir.metadata.MetadataException;
 import dev.weir.replica.storage.StorageException;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -67,15 +69,34 @@ final class StartupErrors {
         };
     }
 
-    /// Fails if another user, typically root, has run a node on the directory. That user's new
-    /// partitions would otherwise be found only after registration, and fail the whole directory.
+    /// Fails if the file system is read-only, or if another user, typically root, has run a node on
+    /// the directory. That user's new partitions would otherwise be found only after registration,
+    /// and fail the whole directory.
     static void requireWritable(Path dataDir) {
         for (var path : List.of(dataDir, dataDir.resolve(ShutdownStateMarker.FILE))) {
             PermissionDiagnostics.explainIfForeign(path)
                     .ifPresent(
                             message -> {
-                                throw new BrokerStartException(message, null);
+                                throw new ConfigException(message);
                             });
+        }
+        var existing = dataDir;
+        while (!Files.exists(existing) && existing.getParent() != null) {
+            existing = existing.getParent();
+        }
+        if (!Files.isWritable(existing) && isReadOnly(existing)) {
+            throw new ConfigException(
+                    "data.dir=%s is on a read-only file system: mount a writable volume there, or check the disk if it was remounted read-only"
+                            .formatted(dataDir));
+        }
+    }
+
+    private static boolean isReadOnly(Path path) {
+        try {
+            return Files.getFileStore(path).isReadOnly();
+        } catch (IOException _) {
+            // The first write reports the cause.
+            return false;
         }
     }
 

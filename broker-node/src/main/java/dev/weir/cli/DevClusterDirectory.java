@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.HostPort;
 import dev.weir.metadata.identity.PrivateDirectories;
@@ -126,9 +127,7 @@ final class DevClusterDirectory {
             // The settings may contain secrets.
             Files.createFile(draft, PrivateDirectories.fileAttributes(draft));
             Files.writeString(draft, configText(id, ports.get(id - 1), options));
-            voters.add(
-                    NodeDirectoryInitializer.format(BrokerConfig.load(draft), clusterId)
-                            .toString());
+            voters.add(new NodeDirectories(BrokerConfig.load(draft)).format(clusterId).toString());
         }
         for (var id = 1; id <= nodes; id++) {
             Files.writeString(

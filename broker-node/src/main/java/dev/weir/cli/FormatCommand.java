@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
-import dev.weir.common.TopicIdPartition;
-import dev.weir.log.disk.RealDisk;
 import dev.weir.metadata.quorum.MetadataQuorum;
-import dev.weir.replica.storage.DataDirectory;
 
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +17,6 @@ import picocli.CommandLine.Spec;
 
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 
 /// The `weir format` command, which initializes a node's directories with its cluster, node and
 /// directory ids, like `kafka-storage.sh format`.
@@ -29,8 +26,8 @@ import java.util.stream.Stream;
         description = {
             "Writes a node's identity (cluster, node and directory ids) into its empty directories."
                     + " Run it once, before the node's first start.",
-            "A node never formats itself, so that a missing or wiped disk is not mistaken for a new"
-                    + " node.",
+            "A node formats itself only if cluster.initial.nodes is set; see"
+                    + " docs/guides/static-configuration.md.",
             "Prints the cluster id and the node's entry for quorum.voters. Format all voters first,"
                 + " then add all entries to every node's configuration file, then start the nodes."
                 + " A node with cluster.bootstrap starts as an observer and has no entry."
@@ -82,10 +79,9 @@ final class FormatCommand implements Callable<Integer> {
         config.warnings().forEach(line -> spec.commandLine().getErr().println("warning: " + line));
         var metadata = MetadataQuorum.identityOf(config.metadataDir());
         boolean isMetadataNew = metadata.isEmpty();
-        boolean isSkipped =
-                ignoresFormatted
-                        && !isMetadataNew
-                        && DataDirectory.identityOf(config.dataDir()).isPresent();
+        var directories = new NodeDirectories(config);
+        boolean wasFormatted = directories.isFormatted();
+        boolean isSkipped = ignoresFormatted && wasFormatted;
         var clusterId =
                 clusterId(
                         config.find(BrokerConfigKey.CLUSTER_ID),
@@ -95,10 +91,13 @@ final class FormatCommand implements Callable<Integer> {
                     "quorum.voters in %s has no directory id, so this node would start a second quorum with the id of an existing cluster: set cluster.bootstrap to join that cluster, or use --new-cluster"
                             .formatted(configFile.describe()));
         }
-        var voter =
-                isSkipped
-                        ? NodeDirectoryInitializer.ensureFormatted(config, clusterId)
-                        : NodeDirectoryInitializer.format(config, clusterId);
+        var voter = directories.format(clusterId);
+        if (wasFormatted && !ignoresFormatted) {
+            throw new CommandFailedException(
+                    config.dataDir()
+                            + " is already formatted: start the node with 'weir server', or use an"
+                            + " empty directory");
+        }
         if (isMetadataNew) {
             warnAboutRecords(config);
         }
@@ -134,17 +133,7 @@ final class FormatCommand implements Callable<Integer> {
     /// Warns if the node has partition data but new metadata. This is not an error, because the
     /// routine replacement of one voter's metadata disk looks the same as reformatting all of them.
     private void warnAboutRecords(BrokerConfig config) {
-        var disk = new RealDisk();
-        long partitions =
-                Stream.concat(Stream.of(config.dataDir()), config.extraDataDirs().stream())
-                        .filter(disk::isDirectory)
-                        .flatMap(directory -> disk.list(directory).stream())
-                        .filter(
-                                entry ->
-                                        TopicIdPartition.ofDirectoryName(
-                                                        String.valueOf(entry.getFileName()))
-                                                .isPresent())
-                        .count();
+        long partitions = new NodeDirectories(config).countPartitions();
         if (partitions > 0) {
             spec.commandLine()
                     .getErr()

@@ -3,6 +3,7 @@ package dev.weir.cli;
 
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.ConfigEnvironment;
+import dev.weir.broker.config.ConfigException;
 
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +53,7 @@ final class NodeConfigOption {
                                 each ->
                                         ConfigEnvironment.isSetting(
                                                 each.getKey(), each.getValue()))) {
-            throw new CommandFailedException(
+            throw new ConfigException(
                     "no configuration: use --config FILE, or set environment variables such as"
                             + " WEIR_NODE_ID");
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.config.VoterConfig;
@@ -80,7 +81,7 @@ final class NodeConfigWriter {
         var file = file(directory, node);
         Files.createFile(file, PrivateDirectories.fileAttributes(file));
         Files.writeString(file, text + extraLines);
-        return NodeDirectoryInitializer.format(BrokerConfig.load(file), clusterId);
+        return new NodeDirectories(BrokerConfig.load(file)).format(clusterId);
     }
 
     private static Path file(ClusterDirectory directory, NodeHost node) {

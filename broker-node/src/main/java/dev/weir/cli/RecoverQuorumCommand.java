@@ -73,10 +73,10 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         var config = configFile.load();
         var configured = new TreeMap<Integer, Endpoint>();
         config.quorumVoters()
-                .forEach(voter -> configured.put(voter.nodeId(), endpoint(voter.address())));
+                .forEach(voter -> configured.put(voter.nodeId(), voter.address().toEndpoint()));
         var address =
                 configured.getOrDefault(
-                        config.nodeId(), endpoint(config.quorumAdvertisedAddress()));
+                        config.nodeId(), config.quorumAdvertisedAddress().toEndpoint());
         var backup = config.metadataDir().resolve("before-recovery-" + DirectoryTimestamp.now());
         Plan plan;
         try (var recovery = open(config)) {
@@ -153,10 +153,6 @@ final class RecoverQuorumCommand implements Callable<Integer> {
                     config.metadataDir()
                             + " has no metadata log: run this on a node that was a voter");
         }
-    }
-
-    private static Endpoint endpoint(HostPort address) {
-        return new Endpoint(address.host(), address.port());
     }
 
     private JsonBuilder json(Plan plan, VoterConfig voter, Path backup) {

@@ -30,9 +30,9 @@ import java.util.concurrent.CountDownLatch;
         mixinStandardHelpOptions = true,
         description = {
             "Runs one node until SIGTERM or Ctrl-C, then shuts it down cleanly.",
-            "The node's directories must have been formatted with 'weir format'. It logs to"
-                    + " standard error, and prints one line of JSON on standard output when it is"
-                    + " ready:",
+            "The node's directories must have been formatted with 'weir format', unless"
+                + " cluster.initial.nodes is set. It logs to standard error, and prints one line of"
+                + " JSON on standard output when it is ready:",
             "  {\"ready\":true,\"id\":..,\"pid\":..,\"address\":..}"
         },
         footer = {
@@ -40,7 +40,10 @@ import java.util.concurrent.CountDownLatch;
             "Examples:",
             "  weir server --config weir.properties",
             "  weir server --config weir.properties --override node.id=2",
-            "  WEIR_NODE_ID=1 WEIR_DATA_DIR=data WEIR_QUORUM_VOTERS=1@127.0.0.1:9401 weir server"
+            "  WEIR_NODE_ID=2 weir server --config shared.properties",
+            "",
+            "Exit codes: 0 after a clean shutdown, 78 if the configuration, certificates or volumes"
+                    + " must be corrected, and others after a failure."
         })
 final class ServerCommand implements Callable<Integer> {
 
@@ -80,12 +83,22 @@ final class ServerCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws InterruptedException {
-        return serve(spec.commandLine().getOut());
+    public Integer call() {
+        return run(spec.commandLine().getOut(), spec.commandLine().getErr());
+    }
+
+    /// Runs the node. Returns only if it fails to start, with the exit code.
+    int run(PrintWriter out, PrintWriter err) {
+        try {
+            return serve(out);
+        } catch (RuntimeException | InterruptedException e) {
+            var _ = CliErrorHandler.onFailure(e, err);
+            return ServerExitCode.of(e);
+        }
     }
 
     /// Starts the node and blocks until the process exits. It ends only by throwing.
-    int serve(PrintWriter out) throws InterruptedException {
+    private int serve(PrintWriter out) throws InterruptedException {
         var config = configOptions.load();
         Logging.start(config);
         prepareManagement();
@@ -115,7 +128,7 @@ final class ServerCommand implements Callable<Integer> {
         } catch (RuntimeException | Error e) {
             // A signal during startup also causes an exception, which is not a failure.
             if (!isStopping || node.hasStartFailed()) {
-                exitCode = 1;
+                exitCode = ServerExitCode.of(e);
                 throw e;
             }
         }
@@ -169,7 +182,7 @@ final class ServerCommand implements Callable<Integer> {
         try {
             Logging.beginShutdown();
             node.close();
-            Logging.flushAndHalt(node.hasStartFailed() ? 1 : exitCode);
+            Logging.flushAndHalt(node.hasStartFailed() && exitCode == 0 ? 1 : exitCode);
         } catch (RuntimeException | Error e) {
             logger.error("The node did not shut down cleanly", e);
             Logging.flushAndHalt(1);

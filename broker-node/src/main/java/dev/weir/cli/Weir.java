@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 /// | 0 | Success |
 /// | 1 | Failure; one line on standard error gives the cause and the remedy |
 /// | 2 | Invalid arguments |
+/// | 78 | `weir server` is misconfigured; see [ServerExitCode] |
 /// | 141 | Standard output was closed by its reader (broken pipe) |
 @Command(
         name = "weir",
@@ -89,11 +90,7 @@ public final class Weir extends Subcommand.Group {
         }
         var node = ServerCommand.tryParseFast(args);
         if (node.isPresent()) {
-            try {
-                return node.get().serve(out);
-            } catch (Exception e) {
-                return CliErrorHandler.onFailure(e, err);
-            }
+            return node.get().run(out, err);
         }
         if (args.length == 1 && args[0].equals("--version")) {
             // Bypass picocli, which would account for a quarter of the run time.

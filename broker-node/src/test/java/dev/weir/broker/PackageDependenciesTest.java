@@ -50,7 +50,8 @@ class PackageDependenciesTest {
                     // Inter-node communication, which uses gRPC regardless of the client's
                     // protocol.
                     "net: error security GRPC",
-                    "controller: metadata net GRPC",
+                    "formation: config",
+                    "controller: formation metadata net GRPC",
                     "peer: config metrics net problem security tls",
                     "lifecycle:",
                     "dns: metadata",

@@ -128,10 +128,7 @@ class WrongClusterTest {
     void observerTakesMetadataOnlyFromItsOwnCluster() throws Exception {
         var addresses =
                 Stream.of(other, intended)
-                        .map(
-                                node ->
-                                        ComponentConfigs.endpoint(
-                                                node.config().internalListenAddress()))
+                        .map(node -> node.config().internalListenAddress().toEndpoint())
                         .toList();
         var leaderKnown = new CountDownLatch(1);
         var contacted = new ConcurrentLinkedQueue<Endpoint>();

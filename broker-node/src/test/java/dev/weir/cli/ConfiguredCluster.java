@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.BrokerNode;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.Authorizer;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -60,6 +62,21 @@ final class ConfiguredCluster implements AutoCloseable {
         start(ids);
     }
 
+    /// Configures nodes 1 to `count`, without formatting or starting them. The first `initialCount`
+    /// are in `cluster.initial.nodes`.
+    void configureStatically(int initialCount, int count) {
+        IntStream.rangeClosed(1, count).forEach(this::configure);
+        var nodes =
+                IntStream.rangeClosed(1, initialCount)
+                        .mapToObj(id -> id + "@" + get(id, "internal.listen.address"))
+                        .collect(Collectors.joining(","));
+        for (int id = 1; id <= count; id++) {
+            set(id, "cluster.id", clusterId.toString());
+            set(id, "cluster.initial.nodes", nodes);
+            set(id, "metrics.address", "127.0.0.1:" + TestNode.freePort());
+        }
+    }
+
     private void configure(int id) {
         settings.put(id, new TreeMap<>());
         set(id, "node.id", String.valueOf(id));
@@ -103,11 +120,22 @@ final class ConfiguredCluster implements AutoCloseable {
     }
 
     private void startNode(int id) {
-        running.put(
-                id,
-                BrokerNode.start(
-                        BrokerConfig.load(file(id)),
-                        (reason, cause) -> halts.add(id + ": " + reason + ": " + cause)));
+        var node = launch(id);
+        node.awaitReady();
+        running.put(id, node);
+    }
+
+    /// Starts nodes, and returns once their listeners are open.
+    void startWithoutWaiting(int... ids) {
+        Arrays.stream(ids).forEach(id -> running.put(id, launch(id)));
+    }
+
+    private BrokerNode launch(int id) {
+        return BrokerNode.launch(
+                BrokerConfig.load(file(id)),
+                (reason, cause) -> halts.add(id + ": " + reason + ": " + cause),
+                Authenticator.NONE,
+                Authorizer.ALLOW_ALL);
     }
 
     /// Shuts nodes down, one after another.

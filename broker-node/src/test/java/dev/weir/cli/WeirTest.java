@@ -78,7 +78,7 @@ class WeirTest {
         var process = SelfLauncher.process(arabicLocale, words).start();
 
         assertThat(process.errorReader().readLine()).contains("set twice, first in line 1:");
-        assertThat(process.waitFor()).isEqualTo(1);
+        assertThat(process.waitFor()).isEqualTo(78);
     }
 
     @Test
@@ -91,7 +91,7 @@ class WeirTest {
 
     @Test
     void directoryAsConfigFilePrintsOneLine(@TempDir Path directory) {
-        assertThat(run("server", "--config", directory.toString())).isEqualTo(1);
+        assertThat(run("server", "--config", directory.toString())).isEqualTo(78);
 
         assertThat(err.toString().strip())
                 .endsWith("is a directory: specify the configuration file in it");
@@ -120,7 +120,7 @@ class WeirTest {
 
     @Test
     void missingConfigFilePrintsOneLine() {
-        assertThat(run("server", "--config", "/does/not\u001b/exist")).isEqualTo(1);
+        assertThat(run("server", "--config", "/does/not\u001b/exist")).isEqualTo(78);
 
         assertThat(err.toString().strip())
                 .isEqualTo("error: /does/not\\u001b/exist: no such file: check the path");
@@ -133,11 +133,11 @@ class WeirTest {
         assertThat(ServerCommand.tryParseFast(usual)).isPresent();
         assertThat(ServerCommand.tryParseFast(other)).isEmpty();
 
-        assertThat(run(other)).isEqualTo(1);
+        assertThat(run(other)).isEqualTo(78);
         var line = err.toString();
         err.getBuffer().setLength(0);
 
-        assertThat(run(usual)).isEqualTo(1);
+        assertThat(run(usual)).isEqualTo(78);
         assertThat(err).hasToString(line);
     }
 

@@ -86,7 +86,7 @@ class StartupIT {
         var id = UUID.randomUUID();
         replace(config, "cluster.id=.*", "cluster.id=" + id);
 
-        var line = CliRunner.run("server", "--config", config.toString()).assertFailedWithOneLine();
+        var line = configurationError(config);
 
         assertThat(line).contains("cluster", id.toString(), "correct cluster.id");
     }
@@ -96,7 +96,7 @@ class StartupIT {
         var config = formattedConfig();
         wipe(config.resolveSibling("data"));
 
-        var line = CliRunner.run("server", "--config", config.toString()).assertFailedWithOneLine();
+        var line = configurationError(config);
 
         assertThat(line).contains("weir format");
     }
@@ -115,7 +115,7 @@ class StartupIT {
         var config = formattedConfig();
         Files.writeString(config, Files.readString(config) + "listen.adress=127.0.0.1:1\n");
 
-        var line = CliRunner.run("server", "--config", config.toString()).assertFailedWithOneLine();
+        var line = configurationError(config);
 
         assertThat(line).contains(config + ":", "'listen.adress'", "did you mean listen.address");
     }
@@ -125,7 +125,7 @@ class StartupIT {
         var config = formattedConfig();
         replace(config, "node.id=.*", "");
 
-        var line = CliRunner.run("server", "--config", config.toString()).assertFailedWithOneLine();
+        var line = configurationError(config);
 
         assertThat(line).contains(config.toString(), "node.id is missing", "node.id=");
     }
@@ -135,7 +135,7 @@ class StartupIT {
         var config = formattedConfig();
         replace(config, "listen.address=127.0.0.1:", "listen.address=0.0.0.0:");
 
-        var line = CliRunner.run("server", "--config", config.toString()).assertFailedWithOneLine();
+        var line = configurationError(config);
 
         assertThat(line).contains("weir cluster init", "add client to insecure.listeners");
     }
@@ -251,6 +251,12 @@ class StartupIT {
 
         assertThat(result.assertFailedWithOneLine()).contains("--partitions", "--help");
         assertThat(result.exitCode()).isEqualTo(2);
+    }
+
+    private static String configurationError(Path config) {
+        var result = CliRunner.run("server", "--config", config.toString());
+        assertThat(result.exitCode()).isEqualTo(78);
+        return result.assertFailedWithOneLine();
     }
 
     private Path formattedConfig() throws IOException {

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// A node's static configuration, parsed from its file, environment and command line, and
 /// validated. Immutable.
@@ -71,7 +72,7 @@ public final class BrokerConfig {
         entries.putAll(entriesOf(overrides, "--override"));
         var isOnlySource = variables.isEmpty() && overrides.isEmpty();
         var origin = file != null && isOnlySource ? ConfigFile.location(file) : UNSPECIFIC_ORIGIN;
-        return new Reader(entries, origin, warnings).read();
+        return new Reader(entries, origin, warnings).read(environment);
     }
 
     /// Creates a validated configuration from a map, for embedded use and tests. Relative paths are
@@ -81,7 +82,7 @@ public final class BrokerConfig {
     public static BrokerConfig of(Map<String, String> texts) {
         var warnings = new ArrayList<String>();
         var entries = DeprecatedKeys.translate(entriesOf(texts, UNSPECIFIC_ORIGIN), warnings::add);
-        return new Reader(entries, UNSPECIFIC_ORIGIN, warnings).read();
+        return new Reader(entries, UNSPECIFIC_ORIGIN, warnings).read(Map.of());
     }
 
     private static Map<String, ConfigEntry> entriesOf(Map<String, String> texts, String origin) {
@@ -190,17 +191,46 @@ public final class BrokerConfig {
         return getOrElse(BrokerConfigKey.QUORUM_VOTERS, List::of);
     }
 
+    /// Returns a copy with other entries in `quorum.voters`.
+    public BrokerConfig withQuorumVoters(List<VoterConfig> voters) {
+        var updated = new HashMap<>(values);
+        updated.put(BrokerConfigKey.QUORUM_VOTERS, List.copyOf(voters));
+        return new BrokerConfig(updated, dynamicDefaults, warnings);
+    }
+
+    /// Returns the entries of `cluster.initial.nodes` by ascending node id, or an empty list.
+    public List<InitialNode> initialNodes() {
+        return getOrElse(BrokerConfigKey.CLUSTER_INITIAL_NODES, List::of);
+    }
+
+    /// Returns the ids of the nodes that are configured as the first voters, or an empty list.
+    public List<Integer> initialVoterIds() {
+        return quorumVoters().isEmpty()
+                ? initialNodes().stream().map(InitialNode::nodeId).toList()
+                : quorumVoters().stream().map(VoterConfig::nodeId).toList();
+    }
+
+    /// Returns the internal addresses at which the node looks for its cluster: those of
+    /// `cluster.initial.nodes` and `cluster.bootstrap`. They may include its own.
+    public List<HostPort> bootstrapAddresses() {
+        return Stream.concat(
+                        initialNodes().stream().map(InitialNode::address),
+                        getOrElse(BrokerConfigKey.CLUSTER_BOOTSTRAP, List::of).stream())
+                .distinct()
+                .toList();
+    }
+
     /// Returns whether this file makes any newly formatted node start a quorum of its own: its
     /// entry in `quorum.voters` has no directory ID, and it names no cluster to join.
     public boolean startsOwnQuorum() {
-        return find(BrokerConfigKey.CLUSTER_BOOTSTRAP) == null
+        return bootstrapAddresses().isEmpty()
                 && quorumVoters().stream().anyMatch(voter -> voter.directoryId() == null);
     }
 
     /// Returns whether the node is configured to start as an observer, which replicates the
     /// metadata without voting. A voter change can give it another role.
     public boolean isObserver() {
-        return find(BrokerConfigKey.CLUSTER_BOOTSTRAP) != null
+        return !bootstrapAddresses().isEmpty()
                 && quorumVoters().stream().noneMatch(voter -> voter.nodeId() == nodeId());
     }
 
@@ -271,7 +301,7 @@ public final class BrokerConfig {
     /// @param origin begins the messages that are not about a single entry
     private record Reader(Map<String, ConfigEntry> entries, String origin, List<String> warnings) {
 
-        BrokerConfig read() {
+        BrokerConfig read(Map<String, String> environment) {
             var values = new HashMap<BrokerConfigKey<?>, Object>();
             var dynamicDefaults = new TreeMap<String, String>();
             entries.forEach(
@@ -285,6 +315,11 @@ public final class BrokerConfig {
                             throw unknown(name, entry);
                         }
                     });
+            var initialNodes = new BrokerConfig(values, dynamicDefaults, warnings).initialNodes();
+            if (!initialNodes.isEmpty()) {
+                new InitialNodeDefaults(values, initialNodes)
+                        .apply(() -> ConfigEnvironment.hostName(environment));
+            }
             for (var key : BrokerConfigKey.all()) {
                 var defaultText = key.defaultText();
                 if (values.containsKey(key)) {
@@ -321,7 +356,7 @@ public final class BrokerConfig {
         /// Returns whether the node joined through `cluster.bootstrap`. It keeps its quorum address
         /// when it is later added to `quorum.voters`, unless that entry is on loopback.
         private static boolean defaultsToInternalHost(BrokerConfig config) {
-            return config.find(BrokerConfigKey.CLUSTER_BOOTSTRAP) != null
+            return !config.bootstrapAddresses().isEmpty()
                     && config.quorumVoters().stream()
                             .noneMatch(
                                     voter ->

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -49,6 +50,11 @@ public record BrokerConfigKey<T>(
         return name.hashCode();
     }
 
+    /// Returns the port of an address key that has a default.
+    static int defaultPort(BrokerConfigKey<HostPort> key) {
+        return HostPort.parse(Objects.requireNonNull(key.defaultText())).port();
+    }
+
     /// Whether the file must set the key.
     public enum Requirement {
         /// The node does not start without the key.
@@ -76,7 +82,8 @@ public record BrokerConfigKey<T>(
                     "node.id",
                     ConfigValueType.integer(1, Integer.MAX_VALUE),
                     "The node's ID, which must be unique in the cluster. A data directory that"
-                            + " belongs to another node is rejected.");
+                            + " belongs to another node is rejected. It may be omitted if"
+                            + " `cluster.initial.nodes` lists the machine's host name.");
     public static final BrokerConfigKey<String> BROKER_RACK =
             optional(
                     "broker.rack",
@@ -160,6 +167,18 @@ public record BrokerConfigKey<T>(
                     null,
                     "The address that the other voters use to connect to this node. If not set:"
                             + " `quorum.listen.address`.");
+    public static final BrokerConfigKey<List<InitialNode>> CLUSTER_INITIAL_NODES =
+            optional(
+                    "cluster.initial.nodes",
+                    ConfigValueType.initialNodes(),
+                    "",
+                    null,
+                    "The nodes that form a new cluster as its voters, each with the address of its"
+                        + " internal listener (port 9402 by default). Use the same value, and the"
+                        + " same `cluster.id`, on every node. A node with this key formats its"
+                        + " empty directories itself, and takes the defaults of its id and"
+                        + " addresses from its entry. See [Static"
+                        + " configuration](../guides/static-configuration.md).");
     public static final BrokerConfigKey<List<VoterConfig>> QUORUM_VOTERS =
             optional(
                     "quorum.voters",

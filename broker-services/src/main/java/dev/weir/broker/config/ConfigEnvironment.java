@@ -3,6 +3,9 @@ package dev.weir.broker.config;
 
 import dev.weir.metadata.config.NameSuggester;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -69,6 +72,18 @@ public final class ConfigEnvironment {
                     entries.put(key, new ConfigEntry(value.strip(), variable));
                 });
         return entries;
+    }
+
+    /// Returns the machine's name without a DNS lookup, or an empty string if it is unknown.
+    static String hostName(Map<String, String> environment) {
+        var exported = environment.get("HOSTNAME");
+        try {
+            return exported != null
+                    ? exported
+                    : Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+        } catch (IOException _) {
+            return "";
+        }
     }
 
     private static Map<String, String> keysByVariable() {

@@ -98,6 +98,13 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
                                 .toList());
     }
 
+    static ConfigValueType<List<InitialNode>> initialNodes() {
+        return new ConfigValueType<>(
+                "list",
+                "`ID@HOST` or `ID@HOST:PORT`, separated by commas",
+                text -> InitialNode.parseAll(items(text)));
+    }
+
     static ConfigValueType<List<VoterConfig>> voters() {
         return new ConfigValueType<>(
                 "list",

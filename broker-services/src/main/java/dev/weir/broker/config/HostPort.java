@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
+import dev.weir.metadata.common.Endpoint;
+
 import java.net.InetSocketAddress;
 import java.util.Locale;
 
@@ -74,6 +76,11 @@ public record HostPort(String host, int port) {
     /// Returns whether the host is a wildcard address, which can be listened on but not advertised.
     public boolean isWildcard() {
         return host.matches("0+(\\.0+){0,3}|(?=.*:)[0:]+");
+    }
+
+    /// Returns the address as it is stored in the metadata.
+    public Endpoint toEndpoint() {
+        return new Endpoint(host, port);
     }
 
     /// Resolves the host and returns the socket address. May block on DNS.

@@ -8,7 +8,6 @@ import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
-import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -35,7 +34,7 @@ public final class LoopbackCheck {
                 "internal",
                 config.internalListenAddress(),
                 config.internalAdvertisedAddress());
-        if (!config.isObserver()) {
+        if (!config.isObserver() || config.initialVoterIds().contains(config.nodeId())) {
             check(config, "quorum", config.quorumListenAddress(), config.quorumAdvertisedAddress());
         }
     }
@@ -83,10 +82,8 @@ public final class LoopbackCheck {
                 config.quorumVoters().stream()
                         .filter(voter -> voter.nodeId() != config.nodeId())
                         .map(VoterConfig::address);
-        var bootstrap =
-                Optional.ofNullable(config.find(BrokerConfigKey.CLUSTER_BOOTSTRAP))
-                        .orElse(List.of());
-        return Stream.concat(voters, bootstrap.stream())
+
+        return Stream.concat(voters, config.bootstrapAddresses().stream())
                 .filter(LoopbackCheck::isRemote)
                 .findFirst();
     }

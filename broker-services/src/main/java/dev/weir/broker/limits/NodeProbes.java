@@ -22,8 +22,8 @@ public final class NodeProbes {
         STARTUP,
         /// A restart would not help: the node's event loops are running.
         LIVENESS,
-        /// The node serves requests and all its replicas are in sync, so a rolling restart can
-        /// continue with the next node.
+        /// The node serves requests, has its role in the quorum, and all its replicas are in sync,
+        /// so a rolling restart can continue with the next node.
         READINESS;
 
         /// Returns the probe with this lower-case name.
@@ -40,6 +40,7 @@ public final class NodeProbes {
     private final NodeReadiness state;
     private final BooleanSupplier isStalled;
     private final Supplier<ClusterImage> metadata;
+    private final Supplier<Optional<String>> quorumFailure;
     private volatile boolean areListenersOpen;
 
     /// Cached, because the check visits every partition.
@@ -47,15 +48,18 @@ public final class NodeProbes {
 
     /// @param isStalled whether the event loops are blocked
     /// @param metadata the node's latest metadata image
+    /// @param quorumFailure the reason why the metadata quorum cannot rely on this node, if any
     public NodeProbes(
             int nodeId,
             NodeReadiness state,
             BooleanSupplier isStalled,
-            Supplier<ClusterImage> metadata) {
+            Supplier<ClusterImage> metadata,
+            Supplier<Optional<String>> quorumFailure) {
         this.nodeId = nodeId;
         this.state = state;
         this.isStalled = isStalled;
         this.metadata = metadata;
+        this.quorumFailure = quorumFailure;
     }
 
     /// Records that all listeners accept connections.
@@ -81,7 +85,7 @@ public final class NodeProbes {
         return switch (state.stage()) {
             case STARTING -> Optional.of("the node has not joined the cluster yet");
             case STOPPING -> Optional.of("the node is shutting down");
-            case READY -> replicaFailure();
+            case READY -> replicaFailure().or(quorumFailure);
         };
     }
 

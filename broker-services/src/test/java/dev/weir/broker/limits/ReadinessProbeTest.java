@@ -28,7 +28,8 @@ class ReadinessProbeTest {
     private final NodeReadiness state = new NodeReadiness();
     private ClusterImage image = ClusterImage.EMPTY;
     private boolean isStalled;
-    private final NodeProbes probes = new NodeProbes(1, state, () -> isStalled, () -> image);
+    private final NodeProbes probes =
+            new NodeProbes(1, state, () -> isStalled, () -> image, Optional::empty);
 
     @BeforeEach
     void register() {

@@ -327,6 +327,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                         "NodeStatusService/Report",
                         "NodeStatusService/ListTimestamps",
                         "NodeStatusService/Ping",
+                        "FormationService/DescribeFormation",
                         "QuorumRoleService/DescribeRole",
                         "QuorumRoleService/PrepareVoter",
                         "QuorumRoleService/RefreshRole",

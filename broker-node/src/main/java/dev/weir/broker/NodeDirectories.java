@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.ConfigException;
+import dev.weir.broker.config.VoterConfig;
+import dev.weir.broker.controller.KnownNodeAddresses;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.disk.RealDisk;
+import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.metadata.quorum.VoterDirectory;
+import dev.weir.replica.storage.DataDirectory;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/// Formats and inspects a node's data and metadata directories, without opening or locking them.
+/// The methods block.
+public record NodeDirectories(BrokerConfig config) {
+    /// Returns whether both the data directory and the metadata directory are formatted.
+    public boolean isFormatted() {
+        return DataDirectory.identityOf(config.dataDir()).isPresent()
+                && MetadataQuorum.identityOf(config.metadataDir()).isPresent();
+    }
+
+    /// Writes the cluster, node and directory ids into the directories that are not formatted yet,
+    /// so a node that lost one of its two disks keeps the other. Durable on return.
+    ///
+    /// @param clusterId must be the same on every node
+    /// @return this node's entry for `quorum.voters`
+    /// @throws ConfigException if a directory belongs to another node or cluster
+    public VoterConfig format(UUID clusterId) {
+        var data = DataDirectory.identityOf(config.dataDir());
+        var metadata = MetadataQuorum.identityOf(config.metadataDir());
+        data.ifPresent(
+                found ->
+                        requireOwner(
+                                config.dataDir(), clusterId, found.clusterId(), found.nodeId()));
+        metadata.ifPresent(
+                found ->
+                        requireOwner(
+                                config.metadataDir(),
+                                clusterId,
+                                found.clusterId(),
+                                found.nodeId()));
+        // The data directory comes first, because it contains the metadata directory by default.
+        if (data.isEmpty()) {
+            DataDirectory.format(
+                    config.dataDir(),
+                    config.metadataDir(),
+                    new LogDirectoryIdentity(clusterId, config.nodeId(), UUID.randomUUID()));
+        }
+        var identity =
+                metadata.orElseGet(
+                        () ->
+                                MetadataQuorum.format(
+                                        config.metadataDir(), clusterId, config.nodeId()));
+        return new VoterConfig(
+                config.nodeId(), config.quorumAdvertisedAddress(), identity.directoryId());
+    }
+
+    private void requireOwner(Path path, UUID clusterId, UUID foundClusterId, int foundNodeId) {
+        if (!foundClusterId.equals(clusterId) || foundNodeId != config.nodeId()) {
+            throw new ConfigException(
+                    "%s already belongs to node %d of cluster %s, but this is node %d of cluster %s: correct the id, or use an empty directory"
+                            .formatted(
+                                    path, foundNodeId, foundClusterId, config.nodeId(), clusterId));
+        }
+    }
+
+    /// Returns the number of partition directories in all data directories.
+    public long countPartitions() {
+        var disk = new RealDisk();
+        return Stream.concat(Stream.of(config.dataDir()), config.extraDataDirs().stream())
+                .filter(disk::isDirectory)
+                .flatMap(directory -> disk.list(directory).stream())
+                .map(entry -> String.valueOf(entry.getFileName()))
+                .filter(name -> TopicIdPartition.ofDirectoryName(name).isPresent())
+                .count();
+    }
+
+    /// Returns whether any directory shows that the node has belonged to a cluster.
+    boolean hasClusterData() {
+        var metadata = new VoterDirectory(config.metadataDir());
+        return metadata.runsMember(false)
+                || metadata.wasEverRemoved()
+                || Files.exists(config.dataDir().resolve(KnownNodeAddresses.FILE))
+                || countPartitions() > 0;
+    }
+}

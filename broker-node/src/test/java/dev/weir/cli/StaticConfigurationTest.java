@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.weir.api.v1.ListTopicsRequest;
+import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.broker.controller.FormationClient;
+import dev.weir.broker.formation.core.FormationState;
+import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.quorum.MetadataQuorum;
+
+import io.grpc.netty.NettyChannelBuilder;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/// Tests docs/guides/static-configuration.md. No node is formatted by hand.
+class StaticConfigurationTest {
+    private ConfiguredCluster cluster;
+
+    @BeforeEach
+    void createCluster(@TempDir Path directory) {
+        cluster = new ConfiguredCluster(directory);
+    }
+
+    @AfterEach
+    void closeAndAssertNoHalt() {
+        cluster.close();
+    }
+
+    @Test
+    void formsOnceAllNodesRunAndReplacesTheVoterOfALostVolume() throws IOException {
+        cluster.configureStatically(3, 3);
+        cluster.startWithoutWaiting(1, 2);
+        awaitWaitingFor(1, 3);
+        assertThat(probe(1, "startup")).isEqualTo("ok");
+        assertThat(probe(1, "liveness")).isEqualTo("ok");
+        assertThat(probe(1, "readiness")).contains("not joined");
+
+        cluster.start(3);
+        awaitReady(1, 2, 3);
+        cluster.run("topic create orders").succeeded();
+        var lostId = directoryId(1);
+        cluster.loseDisk(1);
+        cluster.startWithoutWaiting(1);
+        awaitReady(1);
+
+        // Readiness alone must be enough to stop the next node.
+        cluster.stop(2);
+        cluster.runOn(1, "topic create later --replication-factor 2").succeeded();
+        assertThat(cluster.runOn(1, "topic list").succeeded()).contains("orders");
+        assertThat(cluster.runOn(3, "cluster quorum").succeeded())
+                .contains(directoryId(1))
+                .doesNotContain(lostId);
+    }
+
+    @Test
+    @Tag("long")
+    void twoEmptyNodesDoNotFormASecondClusterAndRejoinAfterQuorumRecovery() throws IOException {
+        startWithTopic(3, 3);
+        cluster.loseDisk(1);
+        cluster.loseDisk(2);
+        cluster.stop(3);
+
+        cluster.startWithoutWaiting(1, 2);
+        awaitWaitingFor(1, 3);
+        cluster.startWithoutWaiting(3);
+        awaitSameInitialVoters(1, 3);
+        awaitSameInitialVoters(2, 3);
+        assertThat(probe(1, "readiness")).contains("not joined");
+
+        cluster.close();
+        CliRunResult.of("recover-quorum --execute --config " + cluster.file(3)).succeeded();
+        cluster.start(1, 2, 3);
+        cluster.run("cluster voters 1,2,3").succeeded();
+        awaitReady(1, 2, 3);
+        assertThat(cluster.runOn(1, "topic list").succeeded()).contains("orders");
+    }
+
+    @Test
+    @Tag("long")
+    void restartsWithAMajorityAndTakesBackAVolumeThatWasNotMounted() throws IOException {
+        startWithTopic(3, 3);
+        cluster.close();
+        cluster.start(2, 3);
+
+        var volume = Files.move(cluster.dataDir(1), cluster.dataDir(1).resolveSibling("unmounted"));
+        cluster.start(1);
+        awaitReady(1);
+        cluster.loseDisk(1);
+        Files.move(volume, cluster.dataDir(1));
+        cluster.start(1);
+
+        awaitReady(1);
+        cluster.awaitHealthy();
+        assertThat(cluster.runOn(2, "cluster quorum").succeeded()).contains(directoryId(1));
+    }
+
+    @Test
+    @Tag("long")
+    void addedNodeIsAnObserverAndPreventsASecondCluster() throws IOException {
+        startWithTopic(1, 2);
+        cluster.awaitVoters(1);
+
+        cluster.set(1, "cluster.bootstrap", cluster.get(2, "internal.listen.address"));
+        cluster.loseDisk(1);
+        cluster.startWithoutWaiting(1);
+
+        awaitSameInitialVoters(1, 2);
+    }
+
+    @Test
+    void emptyNodeWithAnotherClusterIdFailsAsMisconfigured() {
+        cluster.configureStatically(3, 3);
+        cluster.set(3, "cluster.id", UUID.randomUUID().toString());
+        cluster.startWithoutWaiting(1, 2);
+
+        assertThatThrownBy(() -> cluster.start(3))
+                .hasMessageContaining("belongs to cluster " + cluster.get(1, "cluster.id"))
+                .extracting(ServerExitCode::of)
+                .isEqualTo(78);
+    }
+
+    @Test
+    void startsOnAVolumeWithLostAndFoundAfterAnInterruptedFormat() throws IOException {
+        cluster.configureStatically(1, 1);
+        var metadata = cluster.dataDir(1).resolve("metadata");
+        MetadataQuorum.format(metadata, UUID.fromString(cluster.get(1, "cluster.id")), 1);
+        Files.createDirectory(cluster.dataDir(1).resolve("lost+found"));
+        Files.createDirectory(metadata.resolve("lost+found"));
+        Files.delete(metadata.resolve("meta.properties"));
+        assertThatThrownBy(() -> cluster.start(1)).hasMessageContaining("is not empty (raft)");
+
+        Files.createFile(metadata.resolve("meta.properties.tmp"));
+        cluster.start(1);
+
+        awaitReady(1);
+    }
+
+    @Test
+    void nodeWithPartitionsButNoMetadataDoesNotFormACluster() throws IOException {
+        startWithTopic(1, 1);
+        cluster.run("bench produce --topic orders --records 1").succeeded();
+        cluster.stop(1);
+        Files.delete(cluster.dataDir(1).resolve("initial-voters"));
+        Files.move(
+                cluster.dataDir(1).resolve("metadata"), cluster.dataDir(1).resolveSibling("lost"));
+
+        cluster.startWithoutWaiting(1);
+
+        var client =
+                new FormationClient(
+                        address ->
+                                NettyChannelBuilder.forTarget(address.toString())
+                                        .usePlaintext()
+                                        .build());
+        assertThat(
+                        client.describe(Endpoint.parse(cluster.get(1, "internal.listen.address")))
+                                .join())
+                .contains(
+                        new FormationState.Formed(
+                                UUID.fromString(cluster.get(1, "cluster.id")), List.of()));
+    }
+
+    private void startWithTopic(int initialCount, int count) {
+        var ids = IntStream.rangeClosed(1, count).toArray();
+        cluster.configureStatically(initialCount, count);
+        cluster.start(ids);
+        cluster.run("topic create orders").succeeded();
+        cluster.awaitHealthy();
+    }
+
+    private String directoryId(int id) {
+        return MetadataQuorum.identityOf(cluster.dataDir(id).resolve("metadata"))
+                .orElseThrow()
+                .directoryId()
+                .toString();
+    }
+
+    private void awaitSameInitialVoters(int id, int survivor) {
+        var file = cluster.dataDir(id).resolve("initial-voters");
+        await(() -> String.valueOf(Files.exists(file)), "true");
+        assertThat(file)
+                .hasSameTextualContentAs(cluster.dataDir(survivor).resolve("initial-voters"));
+    }
+
+    /// Waits until a node tells its clients that only one other node is missing.
+    private void awaitWaitingFor(int id, int missing) {
+        var channel =
+                NettyChannelBuilder.forTarget(cluster.get(id, "listen.address"))
+                        .usePlaintext()
+                        .build();
+        try {
+            var stub = MetadataServiceGrpc.newBlockingStub(channel);
+            await(
+                    () ->
+                            String.valueOf(
+                                    catchThrowable(
+                                            () ->
+                                                    stub.listTopics(
+                                                            ListTopicsRequest
+                                                                    .getDefaultInstance()))),
+                    "are running: "
+                            + cluster.get(missing, "internal.listen.address")
+                            + " does not respond");
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private void awaitReady(int... ids) {
+        Arrays.stream(ids).forEach(id -> await(() -> probe(id, "readiness"), "ok"));
+    }
+
+    private static void await(Supplier<String> text, String expected) {
+        CliRunResult.await(
+                () -> new CliRunResult(0, text.get(), ""), out -> out.contains(expected));
+    }
+
+    private String probe(int id, String name) {
+        var uri = URI.create("http://" + cluster.get(id, "metrics.address") + "/health/" + name);
+        try (var http = HttpClient.newHttpClient()) {
+            return http.sendAsync(
+                            HttpRequest.newBuilder(uri).build(),
+                            HttpResponse.BodyHandlers.ofString())
+                    .join()
+                    .body()
+                    .strip();
+        }
+    }
+}
