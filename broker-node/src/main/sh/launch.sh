@@ -3,6 +3,87 @@
 # The fixed JVM options are in the .jvm files. This script adds the options that depend on the command.
 home=${0%/*}
 kind=cli
+# The smallest memory limit for a node, and the least that it needs outside the heap; see docs/guides/memory.md.
+min_limit_mib=512
+off_heap_mib=256
+
+# Reports a configuration error. For a node, the exit code is EX_CONFIG, which a supervisor can tell from a crash.
+fail() {
+    echo "error: $*" >&2
+    if [ $kind = server ]; then exit 78; fi
+    exit 2
+}
+
+# lower_limit BYTES   ignores "max" and 19-digit numbers, by which cgroup v2 and v1 mean that there is no limit.
+lower_limit() {
+    case $1 in '' | *[!0-9]* | ???????????????????*) return ;; esac
+    if [ -z "$limit_mib" ] || [ $(($1 >> 20)) -lt "$limit_mib" ]; then limit_mib=$(($1 >> 20)); fi
+}
+
+# Sets limit_mib to the lowest memory limit of this process's cgroup and its ancestors, or to nothing. In a container,
+# the cgroup is often mounted at the root instead of at its path.
+read_limit() {
+    limit_mib=
+    while IFS=: read -r _ controllers group; do
+        case $controllers in
+            '') mount=/sys/fs/cgroup file=memory.max ;;
+            memory) mount=/sys/fs/cgroup/memory file=memory.limit_in_bytes ;;
+            *) continue ;;
+        esac
+        group=/$group/
+        while [ -n "$group" ]; do
+            group=${group%/*}
+            if read -r bytes <"$mount$group/$file"; then lower_limit "$bytes"; fi
+        done
+    done </proc/self/cgroup
+} 2>/dev/null
+
+# Sets heap_mib to the size in $heap, which has the syntax of -Xmx.
+parse_heap() {
+    number=${heap%[kKmMgGtT]}
+    case $number in
+        '' | 0* | *[!0-9]* | ?????????????*)
+            fail "WEIR_HEAP='$heap' is not a valid heap size; use a value such as 512m or 2g"
+            ;;
+    esac
+    case $heap in
+        *[kK]) heap_mib=$((number >> 10)) ;;
+        *[mM]) heap_mib=$number ;;
+        *[gG]) heap_mib=$((number << 10)) ;;
+        *[tT]) heap_mib=$((number << 20)) ;;
+        *) heap_mib=$((number >> 20)) ;;
+    esac
+}
+
+check_limit() {
+    [ "$limit_mib" -ge $min_limit_mib ] ||
+        fail "the memory limit of $limit_mib MiB is too low for a node; raise the limit of the container or service" \
+            "to at least $min_limit_mib MiB"
+}
+
+size_server_heap() {
+    [ "$heap_mib" -ge 64 ] || fail "WEIR_HEAP='$heap' is too small for a node; use at least 64m"
+    read_limit
+    [ -n "$limit_mib" ] || return 0
+    check_limit
+    if [ -z "${WEIR_HEAP-}" ]; then
+        # Direct buffers may grow as large as the heap. The last third is for the JVM and the page cache.
+        heap=$((limit_mib / 3 < 2048 ? limit_mib / 3 : 2048))m
+    elif [ $((heap_mib + off_heap_mib)) -gt "$limit_mib" ]; then
+        fail "WEIR_HEAP='$heap' does not fit into the memory limit of $limit_mib MiB, because a node needs at least" \
+            "$off_heap_mib MiB outside the heap; unset or lower WEIR_HEAP, or raise the limit"
+    fi
+}
+
+# A small container has no space for the default heap of the node that 'weir dev' starts beside its own JVM.
+size_dev_heap() {
+    read_limit
+    if [ -n "$limit_mib" ] && [ "$limit_mib" -le 1024 ]; then
+        check_limit
+        export WEIR_HEAP="${WEIR_HEAP:-$((limit_mib / 4))m}"
+    fi
+}
+
 case ${1-} in
     server)
         kind=server
@@ -26,17 +107,16 @@ case ${1-} in
         ;;
 esac
 heap=${WEIR_HEAP:-$heap}
-case $heap in
-    *[!0-9kKmMgGtT]*)
-        echo "error: WEIR_HEAP='$heap' is not a valid heap size; use a value such as 512m or 2g" >&2
-        exit 2
-        ;;
-esac
+parse_heap
 # If WEIR_JVM_OPTS sets a heap size, set none here: the JVM does not start with an -Xmx below our -Xms, and our -Xmx
 # would override a RAM percentage.
 case ${WEIR_JVM_OPTS-} in
     *-Xm[sx]* | *HeapSize=* | *RAMPercentage=*) ;;
     *)
+        case ${1-} in
+            server) size_server_heap ;;
+            dev) size_dev_heap ;;
+        esac
         [ $kind = cli ] || jvm="-Xms$heap $jvm"
         jvm="-Xmx$heap $jvm"
         ;;

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -25,6 +26,7 @@ class LaunchScriptTest {
     @TempDir Path directory;
     private final Map<String, String> environment = new HashMap<>(Map.of("WEIR_HEAP", "300m"));
     private Path home;
+    private int expectedExitCode;
 
     /// Creates an installation whose `java` is a script that prints its arguments, one per line.
     @BeforeEach
@@ -34,7 +36,12 @@ class LaunchScriptTest {
         Files.createDirectories(java.getParent());
         Files.writeString(java, "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
         assertThat(java.toFile().setExecutable(true)).isTrue();
-        Files.copy(Path.of("src/main/sh/launch.sh"), home.resolve("weir"));
+        // Replace the kernel's files, so that the test controls the memory limit.
+        Files.writeString(
+                home.resolve("weir"),
+                Files.readString(Path.of("src/main/sh/launch.sh"))
+                        .replace("/proc/self/cgroup", directory + "/membership")
+                        .replace("/sys/fs/cgroup", directory + "/cgroup"));
     }
 
     @Test
@@ -82,14 +89,78 @@ class LaunchScriptTest {
         assertThat(SelfLauncher.heapOptions(environment, "256m")).isEmpty();
     }
 
-    @Test
-    void rejectsInvalidHeapSizeAndShowsFormat() throws Exception {
-        environment.put("WEIR_HEAP", "1.5GiB");
+    @ParameterizedTest
+    @ValueSource(strings = {"1.5GiB", "1Gi", "g", "1gg", "0", "09g", "99999999999999999999m"})
+    void rejectsInvalidHeapSizeAndShowsFormat(String heap) throws Exception {
+        environment.put("WEIR_HEAP", heap);
+        var error =
+                "error: WEIR_HEAP='%s' is not a valid heap size; use a value such as 512m or 2g"
+                        .formatted(heap);
 
-        assertThat(launch("server"))
-                .containsExactly(
-                        "error: WEIR_HEAP='1.5GiB' is not a valid heap size; use a value such as"
-                                + " 512m or 2g");
+        expectedExitCode = 78;
+        assertThat(launch("server")).containsExactly(error);
+        expectedExitCode = 2;
+        assertThat(launch("topic")).containsExactly(error);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0::/, memory.max, 536870912, 170m",
+        "0::/, memory.max, 68719476736, 2048m",
+        "0::/, memory.max, max, 512m",
+        "0::/a.slice/b:c.service, a.slice/b:c.service/memory.max, 1073741824, 341m",
+        "4:memory:/docker/1f, memory/memory.limit_in_bytes, 3221225472, 1024m",
+        "4:memory:/, memory/memory.limit_in_bytes, 9223372036854771712, 512m"
+    })
+    void sizesServerHeapFromCgroupLimit(String membership, String file, String limit, String heap)
+            throws Exception {
+        environment.put("WEIR_HEAP", "");
+        cgroup(membership, file, limit);
+
+        assertThat(launch("server")).contains("-Xms" + heap, "-Xmx" + heap);
+    }
+
+    @Test
+    void usesLowestLimitOfCgroupAndItsAncestors() throws Exception {
+        environment.put("WEIR_HEAP", "");
+        cgroup("0::/pod/node", "pod/node/memory.max", "3221225472");
+        cgroup("0::/pod/node", "pod/memory.max", "1073741824");
+        cgroup("0::/pod/node", "memory.max", "2147483648");
+
+        assertThat(launch("server")).contains("-Xmx341m");
+    }
+
+    @Test
+    void heapVariableOverridesSizeFromLimit() throws Exception {
+        environment.put("WEIR_HEAP", "768m");
+        cgroup("0::/", "memory.max", "1073741824");
+
+        assertThat(launch("server")).contains("-Xmx768m");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'', 511, limit of 511 MiB is too low",
+        "769m, 1024, does not fit into the memory limit of 1024 MiB",
+        "2G, 1024, does not fit into the memory limit of 1024 MiB",
+        "512, 1024, use at least 64m"
+    })
+    void rejectsTooLittleMemoryInOneLine(String heap, long limitMib, String error)
+            throws Exception {
+        environment.put("WEIR_HEAP", heap);
+        cgroup("0::/", "memory.max", Long.toString(limitMib << 20));
+
+        expectedExitCode = 78;
+        assertThat(launch("server")).singleElement().asString().contains(error);
+    }
+
+    @Test
+    void devPassesSmallerHeapToItsNodesInSmallContainer() throws Exception {
+        environment.put("WEIR_HEAP", "");
+        cgroup("0::/", "memory.max", "536870912");
+        java("echo $WEIR_HEAP");
+
+        assertThat(launch("dev")).containsExactly("128m");
     }
 
     @Test
@@ -145,6 +216,13 @@ class LaunchScriptTest {
                 .allSatisfy(line -> assertThat(line).matches("#.*|-[^\\s\"'\\\\]+"));
     }
 
+    private void cgroup(String membership, String file, String limit) throws IOException {
+        Files.writeString(directory.resolve("membership"), "1:cpu:/\n" + membership + "\n");
+        var path = directory.resolve("cgroup").resolve(file);
+        Files.createDirectories(path.getParent());
+        Files.writeString(path, limit + "\n");
+    }
+
     private void java(String script) throws IOException {
         Files.writeString(home.resolve("runtime/bin/java"), "#!/bin/sh\n" + script + "\n");
     }
@@ -171,7 +249,7 @@ class LaunchScriptTest {
         var process = builder.start();
         process.getOutputStream().close();
         var lines = new String(process.getInputStream().readAllBytes(), UTF_8).lines().toList();
-        assertThat(process.waitFor()).isIn(0, 2);
+        assertThat(process.waitFor()).as("%s", lines).isEqualTo(expectedExitCode);
         return lines;
     }
 }
