@@ -10,6 +10,13 @@
   <name>weir</name>
   <description>A replicated log that anyone can call over gRPC.</description>
 
+  <licenses>
+    <license>
+      <name>Apache-2.0</name>
+      <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
+    </license>
+  </licenses>
+
   <!-- A module may depend only on modules above it. Each module's ArchitectureTest states the rest. -->
   <modules>
     <module>api-proto</module>
@@ -74,6 +81,8 @@
     <!-- The absolute path of the directory to which ./mvnw deploy writes a Maven repository. -->
     <weir.repository>${maven.multiModuleProjectDirectory}/target/repository</weir.repository>
     <altDeploymentRepository>directory::file:${weir.repository}</altDeploymentRepository>
+    <!-- Only the modules with a handwritten API for applications enable Javadoc. -->
+    <maven.javadoc.skip>true</maven.javadoc.skip>
     <argLine/>
   </properties>
 
@@ -745,8 +754,7 @@
       </build>
     </profile>
     <profile>
-      <!-- ./mvnw -Prelease -DskipTests -pl client -am package builds the sources and Javadoc jars of the modules that
-           applications depend on. -->
+      <!-- Adds the sources and Javadoc jars. The profile of the same name in packaging adds the other artifacts. -->
       <id>release</id>
       <build>
         <plugins>

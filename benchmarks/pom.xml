@@ -12,6 +12,10 @@
 
   <description>Microbenchmarks of the hot path.</description>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.weir</groupId>

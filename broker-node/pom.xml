@@ -12,6 +12,10 @@
 
   <description>The Weir binary: node start-up, the gRPC and Kafka protocol adapters, the console and the CLI.</description>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.weir</groupId>
@@ -211,6 +215,7 @@
               <includeTestScope>false</includeTestScope>
               <includeProvidedScope>false</includeProvidedScope>
               <skipAttach>true</skipAttach>
+              <skipNotDeployed>false</skipNotDeployed>
             </configuration>
           </execution>
         </executions>

@@ -12,6 +12,10 @@
 
   <description>The broker's protocol-independent services, such as produce, fetch, consumer groups and administration.</description>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.weir</groupId>

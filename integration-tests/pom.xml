@@ -13,6 +13,7 @@
   <description>The simulator, multi-process cluster tests and the history checker.</description>
 
   <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
     <weir.it.groups>${weir.test.groups}</weir.it.groups>
     <weir.it.parallel>true</weir.it.parallel>
     <weir.it.excludedGroups>artifacts,faults,examples,console,differential,${weir.test.excludedGroups}</weir.it.excludedGroups>

@@ -12,6 +12,10 @@
 
   <description>Encodes and decodes Kafka's requests and responses, without I/O or dependencies on other Weir modules.</description>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>

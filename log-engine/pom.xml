@@ -12,6 +12,10 @@
 
   <description>The on-disk log of one partition, implemented on the Disk interface.</description>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.weir</groupId>

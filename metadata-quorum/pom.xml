@@ -12,6 +12,10 @@
 
   <description>Cluster metadata: records, the image, the controller and the Ratis adapter.</description>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.weir</groupId>

@@ -1,6 +1,6 @@
 #!/bin/sh
 # collect.sh VERSION   collects the release artifacts in packaging/target/dist: the binary, the Java client with the
-# Weir libraries that it needs, the .proto files, and their checksums. The output is reproducible.
+# Weir libraries that it needs, the .proto files and the SBOM. The output is reproducible.
 set -eu
 LC_ALL=C
 export LC_ALL
@@ -13,6 +13,9 @@ mkdir -p "$dist"
 # Use a hard link if possible, because the binary is 100 MB.
 ln ../broker-node/target/weir "$dist/weir" 2>/dev/null || cp ../broker-node/target/weir "$dist/weir"
 cp weir.service "$dist"
+# An offline build has no SBOM.
+sbom=../broker-node/target/weir.sbom.json
+if [ -e $sbom ]; then cp $sbom "$dist/weir-$version.cdx.json"; fi
 for module in api-proto record-format client; do
     # Include the sources and Javadoc jars if they were built.
     for jar in "../$module/target/$module-$version".jar "../$module/target/$module-$version"-sources.jar \
@@ -22,7 +25,3 @@ for module in api-proto record-format client; do
 done
 tar --sort=name --format=gnu --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime='2026-01-01T00:00:00Z' \
     -C ../api-proto/src/main/proto -cf - google weir/v1 | gzip -9 -n >"$dist/weir-protos-$version.tar.gz"
-
-cd "$dist"
-sha256sum -- * >../SHA256SUMS
-mv ../SHA256SUMS .

@@ -13,6 +13,12 @@
 
   <description>Collects the release artifacts in target/dist.</description>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <!-- A reference to an image in a registry, or tar://FILE for a local archive. It needs glibc and sh. -->
+    <weir.image.base>debian:12-slim</weir.image.base>
+  </properties>
+
   <dependencies>
     <!-- These dependencies only ensure that the modules are built first. -->
     <dependency>
@@ -37,7 +43,7 @@
         <executions>
           <execution>
             <id>collect</id>
-            <phase>package</phase>
+            <phase>prepare-package</phase>
             <goals>
               <goal>exec</goal>
             </goals>
@@ -49,8 +55,82 @@
               </arguments>
             </configuration>
           </execution>
+          <execution>
+            <id>checksums</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>-ec</argument>
+                <argument>export LC_ALL=C; cd target/dist; sha256sum -- * >../SHA256SUMS; mv ../SHA256SUMS .</argument>
+              </arguments>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Adds the container image and the Python wheel; see docs/getting-started/install.md. -->
+      <id>release</id>
+      <dependencies>
+        <dependency>
+          <!-- A build tool. The test scope keeps it out of the checks for shipped libraries. -->
+          <groupId>com.google.cloud.tools</groupId>
+          <artifactId>jib-core</artifactId>
+          <version>0.28.1</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>wheel</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>sh</executable>
+                  <arguments>
+                    <argument>python/wheel.sh</argument>
+                    <argument>${project.version}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+              <execution>
+                <id>image</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>${java.home}/bin/java</executable>
+                  <classpathScope>test</classpathScope>
+                  <arguments>
+                    <argument>-classpath</argument>
+                    <classpath/>
+                    <argument>image/ImageBuild.java</argument>
+                    <argument>${weir.image.base}</argument>
+                    <argument>${project.version}</argument>
+                    <argument>${weir.commit}</argument>
+                    <argument>${project.build.outputTimestamp}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

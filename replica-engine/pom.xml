@@ -12,6 +12,10 @@
 
   <description>A node's partition replicas: the replication state machine and the data directories.</description>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.weir</groupId>

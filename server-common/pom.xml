@@ -11,4 +11,8 @@
   <artifactId>server-common</artifactId>
 
   <description>Value types shared by the log, the replicas and the cluster metadata.</description>
+
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
 </project>

@@ -13,6 +13,10 @@
 
   <description>An example application that uses only the generated gRPC stubs.</description>
 
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <!-- The example depends only on the generated stubs. -->

@@ -9,7 +9,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /// Polls until a condition on other processes holds.
-final class AwaitCondition {
+public final class AwaitCondition {
 
     /// More frequent polling would slow down the nodes' startup on a machine with two cores.
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(25);
@@ -21,11 +21,11 @@ final class AwaitCondition {
 
     /// Waits until the condition holds. A [ClientException] counts as false, because a cluster may
     /// not respond while it recovers.
-    static void until(String description, BooleanSupplier condition) {
+    public static void until(String description, BooleanSupplier condition) {
         until(description, DEFAULT_TIMEOUT, condition);
     }
 
-    static void until(String description, Duration timeout, BooleanSupplier condition) {
+    public static void until(String description, Duration timeout, BooleanSupplier condition) {
         var deadlineNs = System.nanoTime() + timeout.toNanos();
         while (true) {
             ClientException lastFailure = null;

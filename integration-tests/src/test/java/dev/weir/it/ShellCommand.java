@@ -9,12 +9,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 
 /// Runs operating system commands for tests.
-final class ShellCommand {
+public final class ShellCommand {
 
     private ShellCommand() {}
 
     /// Runs a command, asserts that it succeeds, and returns its standard output and error.
-    static String run(String... command) {
+    public static String run(String... command) {
         var result = execute(command);
         assertThat(result.exitCode())
                 .as("exit code of %s; output: %s", String.join(" ", command), result.output())
@@ -23,7 +23,7 @@ final class ShellCommand {
     }
 
     /// Runs a command and returns its standard output and error, ignoring the exit code.
-    static String output(String... command) {
+    public static String output(String... command) {
         return execute(command).output();
     }
 

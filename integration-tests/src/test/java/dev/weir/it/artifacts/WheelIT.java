@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it.artifacts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.it.ShellCommand;
+
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Installs the Python wheel, and runs the README's example unchanged against the container image.
+@Tag("artifacts")
+class WheelIT {
+
+    private static final String IMPORT_ALL =
+            """
+            import importlib, pkgutil, weir.v1
+            for module in pkgutil.iter_modules(weir.v1.__path__, "weir.v1."):
+                importlib.import_module(module.name)
+            """;
+
+    @TempDir static Path imageDirectory;
+    private static UnpackedImage image;
+    @TempDir Path directory;
+
+    @BeforeAll
+    static void unpack() throws IOException {
+        image = UnpackedImage.unpack(imageDirectory);
+    }
+
+    @AfterAll
+    static void deleteImage() {
+        image.delete();
+    }
+
+    /// @param operator `=` selects the oldest versions that the wheel accepts, and `>=` the newest
+    @ParameterizedTest
+    @ValueSource(strings = {"=", ">="})
+    void installsIntoFreshEnvironmentAndRunsReadmeExample(String operator) throws Exception {
+        var wheel = ReleaseFiles.find("*.whl");
+        var python = createEnvironment(requirements(wheel, operator));
+
+        ShellCommand.run(python, "-I", "-m", "pip", "install", "--no-index", wheel.toString());
+        ShellCommand.run(
+                python,
+                "-I",
+                "-W",
+                "error::UserWarning:google.protobuf.runtime_version",
+                "-c",
+                IMPORT_ALL);
+
+        try (var dev = image.container("dev", "--nodes", "1").start()) {
+            dev.awaitReady();
+            dev.exec("weir topic create orders --partitions 3");
+            var network = "--net=" + dev.networkNamespace();
+            var code = ReleaseFiles.codeBlock("README.md", "python");
+            var errors = directory.resolve("errors");
+            var example =
+                    new ProcessBuilder("nsenter", network, "timeout", "60", python, "-Iuc", code)
+                            .redirectError(errors.toFile())
+                            .start();
+            try {
+                assertThat(example.inputReader().lines().limit(3).toList())
+                        .as("standard error: %s", Files.readString(errors))
+                        .containsExactly("0 tea", "1 milk", "2 bread");
+            } finally {
+                example.destroy();
+                example.waitFor();
+            }
+        }
+    }
+
+    /// Returns the path of the new environment's interpreter.
+    private String createEnvironment(List<String> packages) {
+        var prefix = directory.resolve("environment").toString();
+        var command = new ArrayList<>(List.of("micromamba", "create", "--yes", "--prefix", prefix));
+        command.addAll(List.of("--override-channels", "--channel", "conda-forge", "pip"));
+        command.addAll(packages);
+        ShellCommand.run(command.toArray(String[]::new));
+        return prefix + "/bin/python";
+    }
+
+    private static List<String> requirements(Path wheel, String operator) throws IOException {
+        var name = wheel.getFileName().toString().replace("-py3-none-any.whl", ".dist-info");
+        try (var zip = FileSystems.newFileSystem(wheel)) {
+            return Files.readAllLines(zip.getPath(name, "METADATA")).stream()
+                    .filter(line -> line.startsWith("Requires-"))
+                    .map(line -> line.replace("Requires-Python: ", "python"))
+                    .map(line -> line.replace("Requires-Dist: ", "").replace(">=", operator))
+                    .toList();
+        }
+    }
+}
