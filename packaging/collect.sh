@@ -1,6 +1,6 @@
 #!/bin/sh
 # collect.sh VERSION   collects the release artifacts in packaging/target/dist: the binary, the Java client with the
-# Weir libraries that it needs, the .proto files and the SBOM. The output is reproducible.
+# Weir libraries that it needs, the test library, the .proto files and the SBOM. The output is reproducible.
 set -eu
 LC_ALL=C
 export LC_ALL
@@ -16,7 +16,7 @@ cp weir.service "$dist"
 # An offline build has no SBOM.
 sbom=../broker-node/target/weir.sbom.json
 if [ -e $sbom ]; then cp $sbom "$dist/weir-$version.cdx.json"; fi
-for module in api-proto record-format client; do
+for module in api-proto record-format client test-server; do
     # Include the sources and Javadoc jars if they were built.
     for jar in "../$module/target/$module-$version".jar "../$module/target/$module-$version"-sources.jar \
         "../$module/target/$module-$version"-javadoc.jar; do
