@@ -152,7 +152,7 @@ final class Payload {
     }
 
     /// Returns whether `name` is a native library for a platform other than Linux with glibc on
-    /// x86-64. Libraries encode the platform in their paths in many ways.
+    /// this JVM's architecture. Libraries encode the platform in their paths in many ways.
     private static boolean isForeignLibrary(String name) {
         var path = name.toLowerCase(Locale.ROOT);
         if (path.endsWith(".dll") || path.endsWith(".dylib") || path.endsWith(".jnilib")) {
@@ -164,8 +164,17 @@ final class Payload {
         if (!path.endsWith(".so")) {
             return false;
         }
-        var isAmd64 = path.contains("x86_64") || path.contains("amd64");
-        return !isAmd64
+        var spellings =
+                switch (System.getProperty("os.arch")) {
+                    case "amd64" -> List.of("amd64", "x86_64");
+                    case "aarch64" -> List.of("aarch64", "aarch_64");
+                    case String other ->
+                            throw new IllegalStateException(
+                                    "cannot build the binary for the architecture "
+                                            + other
+                                            + ": use x86-64 or arm64, or build with -Pplain-jars");
+                };
+        return spellings.stream().noneMatch(path::contains)
                 || List.of("freebsd", "musl", "android", "sunos", "aix").stream()
                         .anyMatch(path::contains);
     }
