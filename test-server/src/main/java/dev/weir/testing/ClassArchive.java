@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -14,13 +15,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /// The class data sharing (CDS) archive with which a node starts faster. An archive is specific to
-/// one build of the JVM, so it cannot be shipped. Instead, the first node lists the classes that it
-/// loads, and another JVM archives them while the tests run. A failure only makes later starts
-/// slower.
+/// one build of the JVM, so it cannot be shipped. Instead, a node lists the classes that it loads,
+/// and another JVM archives them while the tests run. A failure only makes later starts slower.
 final class ClassArchive {
 
     private static final System.Logger LOG = System.getLogger(ClassArchive.class.getName());
     private static final long TIMEOUT_SECONDS = 60;
+
+    /// Creating an archive takes as long as three starts without one, which a CI job that starts
+    /// one server with an empty cache would never regain.
+    private static final int MIN_STARTS = 3;
 
     /// The archives that this JVM has begun to create. Each is attempted once.
     private static final Set<Path> ATTEMPTED = ConcurrentHashMap.newKeySet();
@@ -47,12 +51,13 @@ final class ClassArchive {
         return exists ? "-XX:SharedArchiveFile=" + archive : "-XX:DumpLoadedClassList=" + classList;
     }
 
-    /// Starts to create the archive if it is missing, and returns the process that does so.
+    /// Starts to create the archive if it is missing and worthwhile, and returns the process that
+    /// does so.
     Optional<Process> createIfMissing() {
-        if (exists || !ATTEMPTED.add(archive)) {
-            return Optional.empty();
-        }
         try {
+            if (exists || countStart() < MIN_STARTS || !ATTEMPTED.add(archive)) {
+                return Optional.empty();
+            }
             // The node keeps appending to its list, so the last line may be incomplete.
             var listed = Files.readString(classList);
             var input = classList.resolveSibling("archived.txt");
@@ -85,6 +90,15 @@ final class ClassArchive {
     /// Waits for at most a minute until the creation, if any, has ended.
     void awaitCreation() {
         creation.join();
+    }
+
+    /// Counts this start in a file with one byte per start, and returns the total.
+    private long countStart() throws IOException {
+        var counter = files.directory().resolve("starts");
+        if (counter.toFile().length() < MIN_STARTS) {
+            Files.write(counter, new byte[1], StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        }
+        return Files.size(counter);
     }
 
     private void install(Process process, Path output) {

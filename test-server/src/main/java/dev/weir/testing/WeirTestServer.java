@@ -54,7 +54,7 @@ public final class WeirTestServer implements AutoCloseable {
     }
 
     /// Kills the node, waits for it to exit and deletes its data. Close all clients first. Further
-    /// calls have no effect. The first server on a machine may wait several seconds here for the
+    /// calls have no effect. Once per version and JDK, this may wait several seconds here for the
     /// class archive that speeds up later starts.
     @Override
     public void close() {

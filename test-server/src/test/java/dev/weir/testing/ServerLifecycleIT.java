@@ -40,9 +40,14 @@ class ServerLifecycleIT {
 
     @Test
     void leavesNothingFiveSecondsAfterParentIsKilled() throws Exception {
+        // The third start also has a process that creates the class archive.
+        Files.write(
+                ServerFiles.unpack(directory.resolve("the cache")).directory().resolve("starts"),
+                new byte[2]);
         var parent = startParent();
         try {
-            ClientChecks.assertServesTransactions(parent.inputReader().readLine(), "orders");
+            assertThat(parent.inputReader().readLine()).matches(ClientChecks::isListening);
+            assertThat(parent.children()).hasSize(2);
             killAndAssertNothingIsLeft(parent);
         } finally {
             parent.destroyForcibly();
@@ -100,7 +105,7 @@ class ServerLifecycleIT {
         assertThat(unused).doesNotExist();
     }
 
-    /// Starts a parent with an empty cache, in an environment that would break the node.
+    /// Starts a parent with its own cache, in an environment that would break the node.
     private Process startParent() throws IOException {
         var builder =
                 new ProcessBuilder(

@@ -68,7 +68,9 @@ class WeirExtensionIT {
                         WeirTestServer.builder()
                                 .topic("orders", 50)
                                 .jvmOptions(
-                                        "-Dio.netty.transport.noNative=true", "-Dos.version=4.19"));
+                                        "-Dio.netty.transport.noNative=true",
+                                        "-Dorg.apache.ratis.thirdparty.io.netty.transport.noNative=true",
+                                        "-Dos.version=4.19"));
 
         @Test
         void servesClientsWithoutEpollAndSyncfs() {
