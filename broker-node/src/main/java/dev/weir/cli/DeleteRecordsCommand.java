@@ -84,6 +84,9 @@ final class DeleteRecordsCommand extends ClientCommand {
         }
     }
 
+    /// A completed or previewed deletion, with the first offset that remains.
+    private record Deletion(TopicPartition partition, long logStartOffset) {}
+
     @Override
     String topicName() {
         return topic;
@@ -109,7 +112,11 @@ final class DeleteRecordsCommand extends ClientCommand {
         var positions = new LinkedHashMap<TopicPartition, StartPosition>();
         partitions.forEach(each -> positions.put(each, position));
         var results = admin.deleteRecords(positions);
-        var deleted = results.stream().filter(result -> result.failure() == null).toList();
+        var deleted =
+                results.stream()
+                        .filter(result -> result.failure() == null)
+                        .map(result -> new Deletion(result.partition(), result.logStartOffset()))
+                        .toList();
         report(deleted, logs);
         results.stream()
                 .map(DeletedRecords::failure)
@@ -128,7 +135,7 @@ final class DeleteRecordsCommand extends ClientCommand {
                         });
     }
 
-    private static List<DeletedRecords> preview(
+    private static List<Deletion> preview(
             WeirClient client, List<TopicPartition> partitions, StartPosition position) {
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             return partitions.stream()
@@ -142,8 +149,7 @@ final class DeleteRecordsCommand extends ClientCommand {
                                             case StartPosition.AtOffset(var at) -> at;
                                             default -> reader.offsetFor(each, position);
                                         };
-                                return new DeletedRecords(
-                                        each, Math.clamp(offset, start, end), null);
+                                return new Deletion(each, Math.clamp(offset, start, end));
                             })
                     .toList();
         }
@@ -152,8 +158,7 @@ final class DeleteRecordsCommand extends ClientCommand {
     /// Prints the results.
     ///
     /// @param logs the state of the partitions before the deletion
-    private void report(
-            List<DeletedRecords> deleted, Map<Integer, TopicDescription.Partition> logs) {
+    private void report(List<Deletion> deleted, Map<Integer, TopicDescription.Partition> logs) {
         if (isJsonOutput()) {
             var each = deleted.stream().map(result -> json(result, records(result, logs))).toList();
             out().println(
@@ -176,7 +181,7 @@ final class DeleteRecordsCommand extends ClientCommand {
     /// Returns the number of offsets deleted, which for a compacted topic may exceed the number of
     /// records. Empty if the leader did not report the previous log start offset.
     private static OptionalLong records(
-            DeletedRecords deleted, Map<Integer, TopicDescription.Partition> logs) {
+            Deletion deleted, Map<Integer, TopicDescription.Partition> logs) {
         var log = logs.get(deleted.partition().partition());
         return log == null || log.logStartOffset().isEmpty()
                 ? OptionalLong.empty()
@@ -184,7 +189,7 @@ final class DeleteRecordsCommand extends ClientCommand {
                         Math.max(0, deleted.logStartOffset() - log.logStartOffset().getAsLong()));
     }
 
-    private static JsonBuilder json(DeletedRecords deleted, OptionalLong records) {
+    private static JsonBuilder json(Deletion deleted, OptionalLong records) {
         return JsonBuilder.object()
                 .put("partition", deleted.partition().partition())
                 .put("logStartOffset", deleted.logStartOffset())

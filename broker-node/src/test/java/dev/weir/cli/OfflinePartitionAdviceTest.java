@@ -3,13 +3,13 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.client.PartitionDescriptions;
 import dev.weir.client.TopicDescription;
 
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 
 /// Tests the advice that the CLI prints for a partition without a leader.
 class OfflinePartitionAdviceTest {
@@ -62,19 +62,6 @@ class OfflinePartitionAdviceTest {
 
     private static TopicDescription.Partition partition(
             OptionalInt leader, List<Integer> isr, List<Integer> elr, List<Integer> recovering) {
-        return new TopicDescription.Partition(
-                5,
-                leader,
-                "",
-                3,
-                9,
-                List.of(1, 2, 3),
-                isr,
-                elr,
-                recovering,
-                OptionalLong.empty(),
-                OptionalLong.empty(),
-                List.of(),
-                List.of());
+        return PartitionDescriptions.of(5, leader, isr, elr, recovering);
     }
 }

@@ -166,7 +166,7 @@ public final class Admin {
                         .build();
         var response =
                 mutate(stub -> supporting(change.replicaAssignment(), stub).alterTopic(request));
-        return new AlteredTopic(
+        return new Results.AlteredTopicImpl(
                 ProtoConverter.topic(response.getTopic(), response.getMetadataOffset()),
                 List.copyOf(response.getWarningsList()),
                 response.getDeletionPlan());
@@ -223,7 +223,7 @@ public final class Admin {
                         .setTopic(ProtoConverter.topicRef(topic))
                         .build();
         return query(stub -> stub.describeReplicas(request)).getReplicasList().stream()
-                .map(ReplicaUsage::of)
+                .map(ProtoConverter::replicaUsage)
                 .toList();
     }
 
@@ -242,7 +242,7 @@ public final class Admin {
                         .setIgnoreUnavailable(
                                 mode == SalvageResult.Mode.EXECUTE_IGNORING_UNAVAILABLE)
                         .build();
-        return SalvageResult.of(
+        return ProtoConverter.salvageResult(
                 mutate(stub -> stub.withDeadlineAfter(timeout).salvagePartition(request)));
     }
 
@@ -385,7 +385,8 @@ public final class Admin {
 
     private VoterChange changeVoters(
             Function<AdminServiceBlockingStub, dev.weir.api.v1.VoterChange> change) {
-        return VoterChange.of(rpc.mutateIdempotently(AdminServiceGrpc::newBlockingStub, change));
+        return ProtoConverter.voterChange(
+                rpc.mutateIdempotently(AdminServiceGrpc::newBlockingStub, change));
     }
 
     /// Adds a voter to the metadata quorum. The node must already be running, and catches up before

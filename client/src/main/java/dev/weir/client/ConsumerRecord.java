@@ -4,13 +4,24 @@ package dev.weir.client;
 import dev.weir.record.Record;
 
 /// A record returned by a [Consumer] or [Reader], with the partition that it was read from.
-///
-/// @param leaderEpoch the epoch of the leader that appended the record
-/// @param record the offset, timestamp, key, value and headers
-public record ConsumerRecord(TopicPartition partition, int leaderEpoch, Record record) {
+public sealed interface ConsumerRecord permits Results.ConsumerRecordImpl {
+
+    /// Returns the topic and partition.
+    TopicPartition partition();
+
+    /// Returns the epoch of the leader that appended the record.
+    int leaderEpoch();
+
+    /// Returns the offset, timestamp, key, value and headers.
+    Record record();
 
     /// Returns the record's offset in its partition.
-    public long offset() {
-        return record.offset();
+    default long offset() {
+        return record().offset();
+    }
+
+    /// Creates a record, for example to test an application's [RecordHandler].
+    static ConsumerRecord of(TopicPartition partition, int leaderEpoch, Record record) {
+        return new Results.ConsumerRecordImpl(partition, leaderEpoch, record);
     }
 }

@@ -5,10 +5,23 @@ import dev.weir.record.RecordBatch;
 
 /// A record batch as fetched from a partition. Its CRC has been verified, but its records have not
 /// been decoded.
-///
-/// @param fromOffset the first requested offset, inclusive; the caller must skip the batch's
-///   records below it
-/// @param batch the encoded batch; never a control batch. A batch without records stands for
-///   offsets that have none: transaction markers, aborted records, or records that compaction
-///   removed.
-public record FetchedBatch(TopicPartition partition, long fromOffset, RecordBatch batch) {}
+public sealed interface FetchedBatch permits Results.FetchedBatchImpl {
+
+    /// Returns the topic and partition.
+    TopicPartition partition();
+
+    /// Returns the first requested offset, inclusive; the caller must skip the batch's records
+    /// below it.
+    long fromOffset();
+
+    /// Returns the encoded batch; never a control batch. A batch without records stands for offsets
+    /// that have none: transaction markers, aborted records, or records that compaction removed.
+    RecordBatch batch();
+
+    /// Wraps a batch without copying or verifying it.
+    ///
+    /// @param fromOffset the first offset to read, inclusive
+    static FetchedBatch of(TopicPartition partition, long fromOffset, RecordBatch batch) {
+        return new Results.FetchedBatchImpl(partition, fromOffset, batch);
+    }
+}

@@ -47,7 +47,8 @@ final class FetchedBatchDecoder {
                 var record = reader.next();
                 if (record.offset() >= fetched.fromOffset()) {
                     records.add(
-                            new ConsumerRecord(fetched.partition(), batch.leaderEpoch(), record));
+                            new Results.ConsumerRecordImpl(
+                                    fetched.partition(), batch.leaderEpoch(), record));
                     nextOffset = record.offset() + 1;
                 }
             }

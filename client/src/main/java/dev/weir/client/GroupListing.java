@@ -2,8 +2,18 @@
 package dev.weir.client;
 
 /// A summary of one consumer group, as returned by [Admin#listGroups].
-///
-/// @param memberCount the number of members, including those without partitions
-/// @param isClassic whether the group uses Kafka's classic protocol, in which the members rather
-///   than the coordinator compute the assignment
-public record GroupListing(String groupId, GroupState state, int memberCount, boolean isClassic) {}
+public sealed interface GroupListing permits Results.GroupListingImpl {
+
+    /// Returns the name of the group.
+    String groupId();
+
+    /// Returns the state of the group.
+    GroupState state();
+
+    /// Returns the number of members, including those without partitions.
+    int memberCount();
+
+    /// Returns whether the group uses Kafka's classic protocol, in which the members rather than
+    /// the coordinator compute the assignment.
+    boolean isClassic();
+}

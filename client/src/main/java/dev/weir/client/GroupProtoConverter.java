@@ -16,7 +16,7 @@ final class GroupProtoConverter {
     private GroupProtoConverter() {}
 
     static GroupListing listing(dev.weir.api.v1.GroupListing group) {
-        return new GroupListing(
+        return new Results.GroupListingImpl(
                 group.getGroup(),
                 state(group.getState()),
                 group.getMembers(),
@@ -24,7 +24,7 @@ final class GroupProtoConverter {
     }
 
     static GroupDescription group(DescribeGroupResponse group) {
-        return new GroupDescription(
+        return new Results.GroupDescriptionImpl(
                 group.getGroup(),
                 state(group.getState()),
                 group.getCoordinator(),
@@ -60,7 +60,7 @@ final class GroupProtoConverter {
 
     private static GroupDescription.Member member(GroupMember member) {
         var subscription = member.getSubscription();
-        return new GroupDescription.Member(
+        return new Results.MemberImpl(
                 member.getMemberId(),
                 member.getInstanceId(),
                 member.getClientId(),
@@ -73,7 +73,7 @@ final class GroupProtoConverter {
     }
 
     private static GroupDescription.Partition partition(GroupPartition partition) {
-        return new GroupDescription.Partition(
+        return new Results.GroupPartitionImpl(
                 new TopicPartition(partition.getTopic(), partition.getPartition()),
                 partition.getOwner(),
                 partition.hasCommittedOffset()

@@ -64,14 +64,14 @@ final class OffsetResetPlanner {
             ToLongBiFunction<TopicPartition, OptionalLong> newOffset) {
         return new LinkedHashSet<>(targets)
                 .stream()
-                        .map(
+                        .<OffsetReset>map(
                                 partition -> {
                                     var current = partitions.get(partition);
                                     var old =
                                             current == null
                                                     ? OptionalLong.empty()
                                                     : current.committedOffset();
-                                    return new OffsetReset(
+                                    return new Results.OffsetResetImpl(
                                             partition,
                                             old,
                                             newOffset.applyAsLong(partition, old),

@@ -12,6 +12,7 @@ import dev.weir.api.v1.GetServerInfoResponse;
 import dev.weir.api.v1.NodeInfo;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.QuorumVoter;
+import dev.weir.api.v1.SalvagePartitionResponse;
 import dev.weir.api.v1.TopicPartitions;
 import dev.weir.api.v1.TopicRef;
 
@@ -68,7 +69,7 @@ final class ProtoConverter {
     }
 
     static TopicListing listing(dev.weir.api.v1.TopicListing topic) {
-        return new TopicListing(
+        return new Results.TopicListingImpl(
                 topic.getName(),
                 hex(topic.getId()),
                 topic.getPartitions(),
@@ -77,7 +78,7 @@ final class ProtoConverter {
     }
 
     static TopicDescription topic(dev.weir.api.v1.TopicDescription topic, long metadataOffset) {
-        return new TopicDescription(
+        return new Results.TopicDescriptionImpl(
                 topic.getName(),
                 hex(topic.getId()),
                 topic.getInternal(),
@@ -87,7 +88,7 @@ final class ProtoConverter {
     }
 
     static DeletedRecords deletedRecords(dev.weir.api.v1.DeletedRecords deleted) {
-        return new DeletedRecords(
+        return new Results.DeletedRecordsImpl(
                 new TopicPartition(deleted.getTopic(), deleted.getPartition()),
                 deleted.getLogStartOffset(),
                 deleted.hasError() ? GrpcErrorMapper.toException(deleted.getError()) : null);
@@ -95,7 +96,7 @@ final class ProtoConverter {
 
     static ConfigValue config(ConfigEntry entry) {
         var source = entry.getSource().name();
-        return new ConfigValue(
+        return new Results.ConfigValueImpl(
                 entry.getName(),
                 entry.getValue(),
                 source.startsWith(SOURCE_PREFIX)
@@ -108,7 +109,7 @@ final class ProtoConverter {
     }
 
     static ClusterDescription cluster(DescribeClusterResponse cluster) {
-        return new ClusterDescription(
+        return new Results.ClusterDescriptionImpl(
                 cluster.getClusterId(),
                 cluster.hasControllerId()
                         ? OptionalInt.of(cluster.getControllerId())
@@ -119,16 +120,16 @@ final class ProtoConverter {
     }
 
     static QuorumDescription quorum(DescribeQuorumResponse quorum) {
-        return new QuorumDescription(
+        return new Results.QuorumDescriptionImpl(
                 quorum.hasLeaderId() ? OptionalInt.of(quorum.getLeaderId()) : OptionalInt.empty(),
                 quorum.getTerm(),
                 quorum.getCommittedIndex(),
                 quorum.getAppliedIndex(),
                 voters(quorum.getVotersList()),
                 quorum.getObserversList().stream()
-                        .map(
+                        .<QuorumDescription.Observer>map(
                                 observer ->
-                                        new QuorumDescription.Observer(
+                                        new Results.ObserverImpl(
                                                 observer.getNodeId(),
                                                 observer.hasMatchIndex()
                                                         ? OptionalLong.of(observer.getMatchIndex())
@@ -138,9 +139,9 @@ final class ProtoConverter {
 
     static List<QuorumDescription.Voter> voters(List<QuorumVoter> voters) {
         return voters.stream()
-                .map(
+                .<QuorumDescription.Voter>map(
                         voter ->
-                                new QuorumDescription.Voter(
+                                new Results.VoterImpl(
                                         voter.getNodeId(),
                                         voter.getPeerId(),
                                         voter.getAddress(),
@@ -152,7 +153,7 @@ final class ProtoConverter {
 
     static ServerInfo serverInfo(GetServerInfoResponse info) {
         var limits = info.getLimits();
-        return new ServerInfo(
+        return new Results.ServerInfoImpl(
                 info.getClusterId(),
                 info.getNodeId(),
                 info.getVersion(),
@@ -169,7 +170,7 @@ final class ProtoConverter {
     }
 
     private static TopicDescription.Partition partition(PartitionDescription partition) {
-        return new TopicDescription.Partition(
+        return new Results.PartitionDescriptionImpl(
                 partition.getPartition(),
                 partition.hasLeader() ? OptionalInt.of(partition.getLeader()) : OptionalInt.empty(),
                 partition.getLeaderAddress(),
@@ -190,7 +191,7 @@ final class ProtoConverter {
     }
 
     private static ClusterDescription.Broker broker(BrokerDescription broker) {
-        return new ClusterDescription.Broker(
+        return new Results.BrokerImpl(
                 broker.getNodeId(),
                 broker.getAddress(),
                 broker.getRack(),
@@ -205,10 +206,51 @@ final class ProtoConverter {
     }
 
     private static ClusterDescription.NodeInfo nodeInfo(NodeInfo info) {
-        return new ClusterDescription.NodeInfo(
+        return new Results.NodeInfoImpl(
                 info.getVersion(),
                 info.getCommit(),
                 info.getClockAheadMs(),
                 info.getClockWarning());
+    }
+
+    static ReplicaUsage replicaUsage(dev.weir.api.v1.ReplicaUsage usage) {
+        return new Results.ReplicaUsageImpl(
+                usage.getPartition(),
+                usage.getNodeId(),
+                usage.getSizeBytes(),
+                usage.getBytesPerSecond(),
+                usage.hasLastWriteMs()
+                        ? OptionalLong.of(usage.getLastWriteMs())
+                        : OptionalLong.empty());
+    }
+
+    static SalvageResult salvageResult(SalvagePartitionResponse response) {
+        return new Results.SalvageResultImpl(
+                response.getNodeId(),
+                response.getLogStartOffset(),
+                response.getNextOffset(),
+                response.getLostList().stream()
+                        .<SalvageResult.Range>map(
+                                range ->
+                                        new Results.RangeImpl(
+                                                range.getStartOffset(), range.getEndOffset()))
+                        .toList(),
+                response.getSkippedOffsets(),
+                List.copyOf(response.getUnavailableNodesList()));
+    }
+
+    static VoterChange voterChange(dev.weir.api.v1.VoterChange message) {
+        return new Results.VoterChangeImpl(
+                message.getPreviousVotersList(),
+                message.getStepsList().stream()
+                        .<VoterChange.Step>map(
+                                step ->
+                                        new Results.StepImpl(
+                                                step.getVotersList(),
+                                                step.getAddedList(),
+                                                step.getRemovedList()))
+                        .toList(),
+                message.getCompletedSteps(),
+                List.copyOf(message.getWarningsList()));
     }
 }

@@ -366,11 +366,13 @@ public final class Reader implements AutoCloseable {
                 long fromOffset = assignment.cursor.position().orElse(batch.baseOffset());
                 switch (assignment.cursor.onBatch(batch)) {
                     case DELIVER -> {
-                        return new FetchedBatch(assignment.partition, fromOffset, batch);
+                        return new Results.FetchedBatchImpl(
+                                assignment.partition, fromOffset, batch);
                     }
                     case DELIVER_OFFSETS -> {
                         var empty = RecordBatch.at(RecordBatchFilter.placeholderFor(batch), 0);
-                        return new FetchedBatch(assignment.partition, fromOffset, empty);
+                        return new Results.FetchedBatchImpl(
+                                assignment.partition, fromOffset, empty);
                     }
                     case SKIP -> {}
                     case CORRUPT ->

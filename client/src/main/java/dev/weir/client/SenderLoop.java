@@ -362,7 +362,7 @@ final class SenderLoop {
                             : acknowledgement.baseOffset() + i;
             invokeCallback(
                     batch.callback(i),
-                    new Receipt(
+                    new Results.ReceiptImpl(
                             id.topic(),
                             id.partition(),
                             offset,

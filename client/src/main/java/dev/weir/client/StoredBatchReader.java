@@ -39,20 +39,31 @@ public final class StoredBatchReader implements AutoCloseable {
     private @Nullable FetchStreamCall call;
 
     /// The range of readable offsets.
-    ///
-    /// @param logStartOffset the first retained offset, inclusive
-    /// @param highWatermark the end of the replicated records, exclusive
-    /// @param lastStableOffset the end of the readable records, exclusive; below the high watermark
-    ///   while a transaction is open
-    public record Bounds(long logStartOffset, long highWatermark, long lastStableOffset) {}
+    public sealed interface Bounds permits Results.BoundsImpl {
+
+        /// Returns the first retained offset, inclusive.
+        long logStartOffset();
+
+        /// Returns the end of the replicated records, exclusive.
+        long highWatermark();
+
+        /// Returns the end of the readable records, exclusive; below the high watermark while a
+        /// transaction is open.
+        long lastStableOffset();
+    }
 
     /// The batches of one fetch response.
-    ///
-    /// @param batches at least one whole v2 batch, in offset order; read-only
-    /// @param lastStableOffset the end of the readable records when the batches were read,
-    ///   exclusive
-    /// @param leaderEpoch the epoch of the leader that served them
-    public record Chunk(ByteBuffer batches, long lastStableOffset, int leaderEpoch) {}
+    public sealed interface Chunk permits Results.ChunkImpl {
+
+        /// Returns at least one whole v2 batch, in offset order; read-only.
+        ByteBuffer batches();
+
+        /// Returns the end of the readable records when the batches were read, exclusive.
+        long lastStableOffset();
+
+        /// Returns the epoch of the leader that served them.
+        int leaderEpoch();
+    }
 
     StoredBatchReader(RetryingRpcClient rpc, TopicPartition partition, String topicId) {
         this.nodes = rpc.nodes();
@@ -78,7 +89,7 @@ public final class StoredBatchReader implements AutoCloseable {
                         channel ->
                                 rpc.withAttemptDeadline(FetchServiceGrpc.newBlockingStub(channel))
                                         .listOffsets(request));
-        return new Bounds(
+        return new Results.BoundsImpl(
                 response.getLogStartOffset(),
                 response.getHighWatermark(),
                 response.hasLastStableOffset()
@@ -122,7 +133,7 @@ public final class StoredBatchReader implements AutoCloseable {
             var batches = response.getRecordBatches();
             if (!batches.isEmpty()) {
                 current.onConsumed(batches.size());
-                return new Chunk(
+                return new Results.ChunkImpl(
                         batches.asReadOnlyByteBuffer().slice(),
                         response.hasLastStableOffset()
                                 ? response.getLastStableOffset()

@@ -144,7 +144,8 @@ final class TransformQueue {
         var corruption = decoded.corruption();
         if (corruption != null) {
             queue.addFirst(
-                    new FetchedBatch(batch.partition(), decoded.nextOffset(), batch.batch()));
+                    new Results.FetchedBatchImpl(
+                            batch.partition(), decoded.nextOffset(), batch.batch()));
             throw corruption;
         }
         queuedBytes.addAndGet(-batch.batch().sizeBytes());

@@ -5,41 +5,32 @@ import java.util.List;
 
 /// A planned or committed change of the metadata quorum's voters. All lists of node ids are
 /// ascending.
-///
-/// @param previousVoters the voters before the call
-/// @param steps all steps from the previous voters to the requested ones; empty if they are the
-///   same
-/// @param completedSteps how many of the steps the call has committed
-/// @param warnings one sentence for each drawback of the requested voters, such as an even number
-public record VoterChange(
-        List<Integer> previousVoters, List<Step> steps, int completedSteps, List<String> warnings) {
-    /// Copies the lists.
-    public VoterChange {
-        previousVoters = List.copyOf(previousVoters);
-        steps = List.copyOf(steps);
-        warnings = List.copyOf(warnings);
-    }
+public sealed interface VoterChange permits Results.VoterChangeImpl {
+
+    /// Returns the voters before the call.
+    List<Integer> previousVoters();
+
+    /// Returns all steps from the previous voters to the requested ones; empty if they are the
+    /// same.
+    List<Step> steps();
+
+    /// Returns how many of the steps the call has committed.
+    int completedSteps();
+
+    /// Returns one sentence for each drawback of the requested voters, such as an even number.
+    List<String> warnings();
 
     /// One change of the Raft configuration. A node whose metadata directory is replaced is both
     /// added and removed.
-    ///
-    /// @param voters the voters after the step
-    /// @param added the nodes that join the quorum
-    /// @param removed the nodes that leave the quorum
-    public record Step(List<Integer> voters, List<Integer> added, List<Integer> removed) {}
+    sealed interface Step permits Results.StepImpl {
 
-    static VoterChange of(dev.weir.api.v1.VoterChange message) {
-        return new VoterChange(
-                message.getPreviousVotersList(),
-                message.getStepsList().stream()
-                        .map(
-                                step ->
-                                        new Step(
-                                                step.getVotersList(),
-                                                step.getAddedList(),
-                                                step.getRemovedList()))
-                        .toList(),
-                message.getCompletedSteps(),
-                message.getWarningsList());
+        /// Returns the voters after the step.
+        List<Integer> voters();
+
+        /// Returns the nodes that join the quorum.
+        List<Integer> added();
+
+        /// Returns the nodes that leave the quorum.
+        List<Integer> removed();
     }
 }

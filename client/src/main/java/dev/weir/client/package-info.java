@@ -11,6 +11,9 @@
 ///
 /// Failures are reported as [ClientException].
 ///
+/// Results, such as [Receipt] and [TopicDescription], are sealed interfaces that may gain methods
+/// in any release. Their instances are compared by value.
+///
 /// This package contains the threads, clocks, channels and streams, and [dev.weir.client.core]
 /// contains the I/O-free logic that they drive. A producer's sending state is confined to its
 /// sender thread and a reader's state to the polling thread. A consumer's group membership is

@@ -102,7 +102,7 @@ class AdminTest {
         assertThat(partition.logStartOffset()).isEmpty();
         assertThat(topic.configs())
                 .containsExactly(
-                        new ConfigValue(
+                        new Results.ConfigValueImpl(
                                 "segment.bytes", "1048576", "topic", "268435456", "", true, false));
     }
 
@@ -140,7 +140,7 @@ class AdminTest {
         assertThat(quorumCalls).hasValue(3);
         assertThat(quorum.leaderId()).isEqualTo(OptionalInt.empty());
         assertThat(quorum.voters())
-                .containsExactly(new QuorumDescription.Voter(1, "p1", "h:1", OptionalLong.empty()));
+                .containsExactly(new Results.VoterImpl(1, "p1", "h:1", OptionalLong.empty()));
     }
 
     @Test

@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 
@@ -91,5 +96,43 @@ class ClientArchitectureTest {
                 .dependOnClassesThat()
                 .resideInAPackage("io.micrometer..")
                 .check(CLASSES);
+    }
+
+    @Test
+    void resultTypesCanGainFields() {
+        Class<?>[] createdByApplications = {
+            ConfigResource.class,
+            ConnectionConfig.class,
+            ConsumerConfig.class,
+            NewTopic.class,
+            ProducerConfig.class,
+            ProducerRecord.class,
+            Profile.class,
+            ReaderConfig.class,
+            StartPosition.class,
+            TlsConfig.class,
+            TopicChange.class,
+            TopicPartition.class,
+            TransactionConfig.class,
+            TypedTopic.class
+        };
+        noClasses()
+                .that()
+                .resideInAPackage("dev.weir.client")
+                .and(describe("are accessible to applications", ClientArchitectureTest::isPublic))
+                .and()
+                .doNotBelongToAnyOf(createdByApplications)
+                .should()
+                .beRecords()
+                .because("a new component breaks constructor calls and record patterns")
+                .check(CLASSES);
+        assertThat(Results.class.getDeclaredClasses())
+                .isNotEmpty()
+                .allSatisfy(result -> assertThat(result.getInterfaces()).allMatch(Class::isSealed));
+    }
+
+    private static boolean isPublic(JavaClass type) {
+        return type.getModifiers().contains(JavaModifier.PUBLIC)
+                && type.getEnclosingClass().map(ClientArchitectureTest::isPublic).orElse(true);
     }
 }

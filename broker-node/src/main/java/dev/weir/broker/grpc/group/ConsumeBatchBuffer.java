@@ -140,7 +140,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
     private void stopAt(long offset) {
         var first = batches.removeFirst();
         batches.addFirst(
-                new FetchedBatch(
+                FetchedBatch.of(
                         first.partition(), Math.max(offset, first.fromOffset()), first.batch()));
     }
 

@@ -62,7 +62,7 @@ class ConsumeBatchBufferTest {
         assertThat(buffer.hasCapacity(21)).isTrue();
         assertThat(buffer.hasCapacity(20)).isFalse();
         buffer.add(
-                new FetchedBatch(new TopicPartition("t", 1), 0, records(Compression.NONE, 10, 10)));
+                FetchedBatch.of(new TopicPartition("t", 1), 0, records(Compression.NONE, 10, 10)));
 
         assertThat(buffer.next(ALL).records()).hasSize(20);
         assertThat(buffer.next(ALL).partition()).isEqualTo(new TopicPartition("t", 1));
@@ -104,7 +104,7 @@ class ConsumeBatchBufferTest {
 
     private static FetchedBatch at(long offset, RecordBatch batch) {
         RecordBatch.stamp(batch.buffer(), 0, offset, 0);
-        return new FetchedBatch(P, offset, batch);
+        return FetchedBatch.of(P, offset, batch);
     }
 
     /// Builds a batch whose values start with up to 100 random bytes, followed by zeros.
