@@ -45,6 +45,9 @@
          fix. -->
     <grpc.version>1.83.1</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
+    <!-- Generated code rejects a protobuf-java that is older than its protoc, and an application's BOM often sets one:
+         Spring Boot 4.1.0 sets 4.34.2. Keep this as low as the generated code in gRPC's own dependencies. -->
+    <protoc.version>4.33.2</protoc.version>
     <!-- 4.2.19 and later have no epoll binary for linux-x86_64 in Maven Central. -->
     <netty.version>4.2.18.Final</netty.version>
     <!-- 3.2.2 has log appenders that never restart; gRPC transport only (see docs/adr/0005). -->
@@ -373,7 +376,7 @@
           <!-- The newest release line that runs on Maven 3.8. Later ones require 3.9. -->
           <version>3.10.3</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
+            <protocVersion>${protoc.version}</protocVersion>
             <sourceDirectories>
               <sourceDirectory>src/main/proto</sourceDirectory>
             </sourceDirectories>

@@ -143,12 +143,14 @@ public abstract sealed class ClientException extends RuntimeException {
     /// identifies it. Retrying cannot help. The reason is `CLIENT_UNUSABLE`.
     public static final class IncompatibleClasspath extends ClientException {
 
-        public IncompatibleClasspath(LinkageError cause) {
+        public IncompatibleClasspath(Throwable cause) {
             super(
                     "the class path is incompatible with the Weir client: "
                             + cause
-                            + "; check that the versions of io.netty and io.grpc match the client's"
-                            + " dependencies",
+                            + (cause.getCause() == null ? "" : " (" + cause.getCause() + ")")
+                            + "; check with 'mvn dependency:tree' that no dependency of the client"
+                            + " is excluded, and that no BOM sets an older io.netty, io.grpc or"
+                            + " com.google.protobuf",
                     cause);
         }
 

@@ -138,7 +138,8 @@ final class ClusterIdVerifier {
                 || verified.contains(address)
                 || TRANSPORT_CODES.contains(status.getCode())
                 || trailers.containsKey(DETAILS)
-                || GrpcErrorMapper.linkageError(status.getCause()) != null) {
+                || ClasspathCheck.localError(status) != null
+                || ClasspathCheck.causeOf(status) != null) {
             return null;
         }
         return "the server at %s is not a Weir node, or runs an older version (%s)"

@@ -21,7 +21,6 @@ import java.util.OptionalLong;
 final class GrpcErrorMapper {
 
     private static final String DOMAIN = "weir";
-    private static final int MAX_CAUSE_DEPTH = 16;
     private static final String UNKNOWN_TOPIC = "UNKNOWN_TOPIC_OR_PARTITION";
 
     private GrpcErrorMapper() {}
@@ -34,14 +33,14 @@ final class GrpcErrorMapper {
         if (io.grpc.Status.fromThrowable(failure).getCause() instanceof ClientException local) {
             return local;
         }
-        var linkageError = linkageError(failure);
-        if (linkageError != null) {
-            return new ClientException.IncompatibleClasspath(linkageError);
-        }
         var status = StatusProto.fromThrowable(failure);
         var code = io.grpc.Status.fromThrowable(failure).getCode();
         if (status != null && status.getDetailsCount() > 0) {
             return toException(status);
+        }
+        var classpathError = ClasspathCheck.causeOf(io.grpc.Status.fromThrowable(failure));
+        if (classpathError != null) {
+            return new ClientException.IncompatibleClasspath(classpathError);
         }
         // gRPC reports a connection that a node has closed for too many stream resets as
         // RESOURCE_EXHAUSTED. The calls on it were not rejected, and can use a new connection.
@@ -66,6 +65,10 @@ final class GrpcErrorMapper {
     /// Describes a transport failure. For an I/O error, gRPC's own description is only "io
     /// exception"; the address and the cause are in the exception.
     private static String describe(io.grpc.Status status) {
+        var error = ClasspathCheck.localError(status);
+        if (error != null) {
+            return "the call failed in this JVM: " + error;
+        }
         var cause = status.getCause();
         var isGeneric = "io exception".equals(status.getDescription());
         return status.getCode()
@@ -73,19 +76,6 @@ final class GrpcErrorMapper {
                 + (isGeneric && cause != null && cause.getMessage() != null
                         ? cause.getMessage()
                         : status.getDescription());
-    }
-
-    /// Returns the `LinkageError` among the causes of a failure, or `null` if there is none. It
-    /// indicates a missing or incompatible class, so no retry can succeed.
-    static @Nullable LinkageError linkageError(@Nullable Throwable failure) {
-        var cause = failure;
-        for (int i = 0; cause != null && i < MAX_CAUSE_DEPTH; i++) {
-            if (cause instanceof LinkageError error) {
-                return error;
-            }
-            cause = cause.getCause();
-        }
-        return null;
     }
 
     /// Converts the status of one request, as embedded in a response.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-
 import java.util.List;
 
 /// The result or preview of [Admin#salvagePartition], which rebuilds a partition's log from the

@@ -42,14 +42,9 @@ public final class WeirClient implements AutoCloseable {
     /// Creates a client. It does not contact the cluster until the first request.
     ///
     /// @throws dev.weir.client.tls.TlsException if the configured certificates cannot be read
+    /// @throws ClientException.IncompatibleClasspath if a library is missing or too old
     public static WeirClient connect(ConnectionConfig config) {
-        var security = NettyChannelFactory.securityOf(config);
-        var channels = new NettyChannelFactory(config, security, "weir-client-io");
-        return new WeirClient(
-                config,
-                channels::open,
-                channels,
-                nodes -> ProducerConnections.dedicated(config, security, nodes));
+        return ClasspathCheck.create(() -> connectWithNetty(config));
     }
 
     /// Creates a client whose gRPC channels the application supplies, for example to add
@@ -60,12 +55,14 @@ public final class WeirClient implements AutoCloseable {
     /// @param connect opens a channel to an address; the client caches the channel and closes it
     public static WeirClient withChannelFactory(
             ConnectionConfig config, Function<String, ManagedChannel> connect) {
-        return new WeirClient(config, connect, () -> {}, ProducerConnections::shared);
+        return ClasspathCheck.create(
+                () -> new WeirClient(config, connect, () -> {}, ProducerConnections::shared));
     }
 
     /// Creates a client with the default connection settings.
     ///
     /// @param bootstrapServers a comma-separated list of `HOST:PORT` addresses
+    /// @throws IllegalArgumentException if the list is empty or an address is malformed
     public static WeirClient connect(String bootstrapServers) {
         return connect(ConnectionConfig.of(bootstrapServers));
     }
@@ -163,5 +160,22 @@ public final class WeirClient implements AutoCloseable {
         } catch (Exception e) {
             throw new IllegalStateException("failed to close the client's transport", e);
         }
+    }
+
+    private static WeirClient connectWithNetty(ConnectionConfig config) {
+        var security = NettyChannelFactory.securityOf(config);
+        var channels = new NettyChannelFactory(config, security, "weir-client-io");
+        try {
+            // An unused channel opens no connection, but it loads gRPC's transport and providers.
+            channels.open(ConnectionConfig.DEFAULT_BOOTSTRAP_SERVERS).shutdownNow();
+        } catch (RuntimeException | Error e) {
+            channels.close();
+            throw e;
+        }
+        return new WeirClient(
+                config,
+                channels::open,
+                channels,
+                nodes -> ProducerConnections.dedicated(config, security, nodes));
     }
 }

@@ -32,7 +32,9 @@ public record NodeAddress(String host, int port) {
     public static NodeAddress parse(String text) {
         var matcher = PATTERN.matcher(text);
         if (!matcher.matches() || Integer.parseInt(matcher.group(3)) > MAX_PORT) {
-            throw new IllegalArgumentException("'" + text + "' is not HOST:PORT");
+            int schemeEnd = text.indexOf("://");
+            var remedy = schemeEnd < 0 ? "" : "; remove '" + text.substring(0, schemeEnd) + "://'";
+            throw new IllegalArgumentException("'" + text + "' is not HOST:PORT" + remedy);
         }
         var host = matcher.group(1) == null ? matcher.group(2) : matcher.group(1);
         return new NodeAddress(host, Integer.parseInt(matcher.group(3)));
@@ -42,7 +44,7 @@ public record NodeAddress(String host, int port) {
     /// fails, so that it finds a node that restarts with a different IP address.
     public NettyChannelBuilder channelBuilder(ChannelCredentials credentials) {
         NodeNameResolverProvider.register();
-        registerDefaultLoadBalancer();
+        DefaultLoadBalancer.register();
         try {
             var target = new URI(NodeNameResolverProvider.SCHEME, "", "/" + this, null);
             return NettyChannelBuilder.forTarget(target.toString(), credentials);
@@ -53,11 +55,14 @@ public record NodeAddress(String host, int port) {
     }
 
     /// gRPC finds its default load balancer through a service file that two of its jars contain. A
-    /// shaded jar keeps only one of them, unless it is configured to merge them.
-    private static void registerDefaultLoadBalancer() {
-        var registry = LoadBalancerRegistry.getDefaultRegistry();
-        if (registry.getProvider("pick_first") == null) {
-            registry.register(new PickFirstLoadBalancerProvider());
+    /// shaded jar keeps only one of them, unless it is configured to merge them. This is a separate
+    /// class so that parsing an address does not load gRPC.
+    private static final class DefaultLoadBalancer {
+        static void register() {
+            var registry = LoadBalancerRegistry.getDefaultRegistry();
+            if (registry.getProvider("pick_first") == null) {
+                registry.register(new PickFirstLoadBalancerProvider());
+            }
         }
     }
 

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import dev.weir.api.v1.TopicRef;
+
+import io.grpc.Status;
+import io.grpc.StatusOr;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ServiceConfigurationError;
+import java.util.function.Supplier;
+
+/// Detects missing and incompatible libraries, so that they are reported as
+/// [ClientException.IncompatibleClasspath] and not as failures of a node. Thread-safe.
+final class ClasspathCheck {
+
+    private static final int MAX_CAUSE_DEPTH = 16;
+
+    private ClasspathCheck() {}
+
+    /// Creates a client after loading the classes that would otherwise first fail on a background
+    /// thread.
+    ///
+    /// @throws ClientException.IncompatibleClasspath if a class cannot be loaded
+    static WeirClient create(Supplier<WeirClient> client) {
+        try {
+            // Generated messages check the version of protobuf-java when they are initialized.
+            var unusedMessage = TopicRef.getDefaultInstance();
+            var unusedStatus = com.google.rpc.Status.getDefaultInstance();
+            // The name resolver needs this class, which older versions of gRPC lack.
+            var unusedResult = StatusOr.fromValue("");
+            return client.get();
+        } catch (LinkageError | ServiceConfigurationError e) {
+            throw new ClientException.IncompatibleClasspath(e);
+        }
+    }
+
+    /// Returns the class path error that has failed a call, or `null` if it had another cause.
+    static @Nullable Throwable causeOf(Status status) {
+        var error = localError(status);
+        if (error instanceof LinkageError || error instanceof ServiceConfigurationError) {
+            return error;
+        }
+        // gRPC reports a missing provider only as text, in the status or in its cause.
+        var text = status.getDescription() + " " + status.getCause();
+        return status.getCode() == Status.Code.INTERNAL && text.contains("META-INF/services")
+                ? status.asException()
+                : null;
+    }
+
+    /// Returns the `Error` of this JVM that has failed a call, or `null` if there is none.
+    static @Nullable Error localError(Status status) {
+        var cause = status.getCause();
+        for (int i = 0; cause != null && i < MAX_CAUSE_DEPTH; i++) {
+            if (cause instanceof Error error) {
+                return error;
+            }
+            cause = cause.getCause();
+        }
+        return null;
+    }
+}
