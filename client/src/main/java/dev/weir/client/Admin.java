@@ -37,6 +37,8 @@ import dev.weir.api.v1.ExplainRecordRequest;
 import dev.weir.api.v1.ExplainRecordResponse;
 import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.ExplainServiceGrpc.ExplainServiceBlockingStub;
+import dev.weir.api.v1.FetchOffsetsRequest;
+import dev.weir.api.v1.FetchedOffset;
 import dev.weir.api.v1.FinalizeUpgradeRequest;
 import dev.weir.api.v1.GetMetadataRequest;
 import dev.weir.api.v1.GetMetadataResponse;
@@ -83,6 +85,12 @@ import java.util.stream.Collectors;
 /// The administrative client, which inspects and manages topics, configuration, consumer groups,
 /// brokers and the metadata quorum. Obtain it from [WeirClient#admin].
 ///
+/// ```java
+/// var admin = client.admin();
+/// admin.createTopic(NewTopic.of("orders", 6));
+/// admin.listTopics().forEach(topic -> System.out.println(topic.name()));
+/// ```
+///
 /// Thread-safe. Methods block until the cluster responds, and each request that they send is
 /// limited by [ConnectionConfig#requestTimeout]. A change is committed when its method returns.
 /// Several methods return a *metadata offset*, the position of the change in the cluster's metadata
@@ -109,7 +117,14 @@ public final class Admin {
         this.offsets = new PartitionOffsetsFetcher(nodes);
     }
 
-    /// Creates a topic.
+    /// Creates a topic and returns its description.
+    ///
+    /// @throws ClientException.Rejected with `TOPIC_EXISTS` if the name is in use
+    public TopicDescription createTopic(NewTopic topic) {
+        return createTopic(topic, false);
+    }
+
+    /// Like [#createTopic(NewTopic)], but can also only validate the request.
     ///
     /// @param validateOnly whether to validate the request without creating the topic
     /// @return the new topic, or the topic that would be created
@@ -192,6 +207,11 @@ public final class Admin {
         return mutate(stub -> stub.deleteRecords(request.build())).getPartitionsList().stream()
                 .map(ProtoConverter::deletedRecords)
                 .toList();
+    }
+
+    /// Returns all topics except Weir's internal ones, sorted by name.
+    public List<TopicListing> listTopics() {
+        return listTopics(false);
     }
 
     /// Returns all topics, sorted by name.
@@ -590,6 +610,24 @@ public final class Admin {
         return GroupProtoConverter.group(queryGroups(stub -> stub.describeGroup(request)));
     }
 
+    /// Returns a consumer group's committed offsets, including those of confirmed transactions.
+    /// Unlike [#describeGroup], it asks only the coordinator, and the group need not exist.
+    ///
+    /// @param partitions the partitions to look up; empty selects all
+    /// @return the offset of the next record to read, for each partition that has one
+    /// @throws ClientException.Rejected with `UNSTABLE_OFFSET_COMMIT` if a transaction with an
+    ///   offset for one of the partitions stays open
+    public Map<TopicPartition, Long> listGroupOffsets(
+            String group, Collection<TopicPartition> partitions) {
+        var request = FetchOffsetsRequest.newBuilder().setGroup(group);
+        partitions.stream().distinct().map(Admin::partitionRef).forEach(request::addPartitions);
+        return queryGroups(stub -> stub.fetchOffsets(request.build())).getOffsetsList().stream()
+                .collect(
+                        Collectors.toUnmodifiableMap(
+                                each -> new TopicPartition(each.getTopic(), each.getPartition()),
+                                FetchedOffset::getOffset));
+    }
+
     /// Deletes a consumer group and its committed offsets.
     ///
     /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if the group has members
@@ -667,7 +705,7 @@ public final class Admin {
     ///
     /// @param records the number of offsets to shift in each partition: negative to read again,
     ///   positive to skip
-    /// @param dryRun as in [#resetOffsets]
+    /// @param dryRun whether to return the result without applying it
     /// @return the old and new offset of each partition, in the order of `partitions`
     /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
     ///   partitions

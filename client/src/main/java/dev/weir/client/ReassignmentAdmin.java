@@ -42,6 +42,7 @@ public final class ReassignmentAdmin {
     /// changes nothing.
     ///
     /// @param targets the node ids for each partition, with the preferred leader first
+    /// @param validateOnly whether to return the plan without starting it
     /// @throws ClientException.Rejected with `UNKNOWN_TOPIC_OR_PARTITION`,
     ///   `INVALID_REPLICA_ASSIGNMENT` or `INSUFFICIENT_DISK_SPACE`
     public ReassignmentPlan reassign(
@@ -94,6 +95,7 @@ public final class ReassignmentAdmin {
 
     /// Adds or removes replicas of all partitions of a topic.
     ///
+    /// @param validateOnly whether to return the plan without starting it
     /// @throws ClientException.Rejected with `INVALID_REPLICATION_FACTOR` or
     ///   `INSUFFICIENT_DISK_SPACE`
     public ReassignmentPlan changeReplicationFactor(
@@ -109,6 +111,7 @@ public final class ReassignmentAdmin {
 
     /// Spreads the replicas and preferred leaders evenly over the live nodes.
     ///
+    /// @param validateOnly whether to return the plan without starting it
     /// @return a plan without partitions if the cluster is already balanced
     public ReassignmentPlan balance(boolean validateOnly) {
         var request = BalanceClusterRequest.newBuilder().setValidateOnly(validateOnly).build();
@@ -118,6 +121,7 @@ public final class ReassignmentAdmin {
     /// Starts or advances the decommission of a node. Repeat the call, for example once per second,
     /// until the stage is `DECOMMISSION_STAGE_COMPLETE`. The node can then be switched off.
     ///
+    /// @param validateOnly whether to return the plan without starting it
     /// @throws ClientException.Rejected with `UNKNOWN_BROKER`, `INSUFFICIENT_DISK_SPACE`, or
     ///   `INVALID_REPLICATION_FACTOR` if too few nodes would remain
     public DecommissionNodeResponse decommission(int nodeId, boolean validateOnly) {

@@ -54,6 +54,30 @@ class ClientDocsTest {
                 .allSatisfy(sample -> assertThat(samplesSource).contains(withoutSpace(sample)));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"Admin", "ReassignmentAdmin", "SecurityAdmin"})
+    void everyAdminMethodAndBooleanIsDocumented(String type) {
+        var source = read(Path.of("src/main/java/dev/weir/client", type + ".java"));
+        var methods =
+                Pattern.compile("((?: {4}///.*\n)*) {4}public [^(]* (\\w+)\\(([^)]*)\\)")
+                        .matcher(source)
+                        .results()
+                        .toList();
+
+        assertThat(methods).isNotEmpty();
+        for (var method : methods) {
+            assertThat(method.group(1)).as("Javadoc of %s", method.group(2)).isNotEmpty();
+            if (type.equals("Admin")) {
+                assertThat(page).contains("`" + method.group(2) + "`");
+            }
+            var flags = Pattern.compile("boolean (\\w+)").matcher(method.group(3));
+            while (flags.find()) {
+                assertThat(method.group(1)).contains("@param " + flags.group(1));
+                assertThat(page).contains("| `" + flags.group(1) + "` |");
+            }
+        }
+    }
+
     @Test
     void everyReferencedTestExists() {
         var tests = TEST.matcher(page).results().toList();

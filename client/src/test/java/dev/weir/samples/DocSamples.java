@@ -3,15 +3,19 @@ package dev.weir.samples;
 
 import com.google.gson.Gson;
 
+import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.Credentials;
+import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.Serde;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicChange;
 import dev.weir.client.TypedTopic;
 import dev.weir.client.WeirClient;
 
@@ -187,6 +191,31 @@ public final class DocSamples {
     private ProducerRecord invoice(ConsumerRecord order) {
         bill(orders.key(order), orders.value(order));
         return ProducerRecord.ofUtf8("invoices", "invoice for " + orders.value(order));
+    }
+
+    /// Creates and alters a topic, and rewinds a group.
+    public void administer() {
+        var admin = client.admin();
+        try {
+            admin.createTopic(NewTopic.of("orders", 6));
+        } catch (ClientException.Rejected e) {
+            if (!e.reason().equals("TOPIC_EXISTS")) {
+                throw e;
+            }
+        }
+        for (var partition : admin.describeTopic("orders").partitions()) {
+            System.out.println(partition.partition() + " is in sync on " + partition.isr());
+        }
+
+        var change = new TopicChange(12, Map.of("retention.ms", "30d"), List.of());
+        var altered = admin.alterTopic("orders", change, AlterMode.KEEP_RECORDS);
+        altered.warnings().forEach(System.out::println);
+
+        var partitions = admin.partitionsFor("orders");
+        admin.resetOffsets("billing", partitions, StartPosition.EARLIEST, /* dryRun= */ false);
+        for (var each : admin.describeGroup("billing").partitions()) {
+            each.lag().ifPresent(lag -> System.out.println(each.partition() + " has lag " + lag));
+        }
     }
 
     /// Returns a custom serde that stores orders as JSON.
