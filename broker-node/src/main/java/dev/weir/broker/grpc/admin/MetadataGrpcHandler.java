@@ -55,6 +55,7 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
     /// The optional features that are advertised to clients.
     private static final List<String> FEATURES =
             List.of(
+                    "consume-until-end",
                     "idempotent-produce",
                     "replica-assignment",
                     "structured-records",

@@ -21,7 +21,8 @@ import java.time.Duration;
 /// @param maxRecords the maximum number of records per delivery
 /// @param maxDeliveries the maximum number of deliveries that the client has not yet reported as
 ///   processed
-record ConsumeOptions(ConsumerConfig config, int maxRecords, int maxDeliveries) {
+/// @param untilEnd whether the stream ends at the current end offsets; see [ConsumeEndOffsets]
+record ConsumeOptions(ConsumerConfig config, int maxRecords, int maxDeliveries, boolean untilEnd) {
 
     /// The read-ahead limit of a stream, in stored bytes. A larger batch is read alone.
     static final int CREDIT_BYTES = 128 * 1024;
@@ -62,7 +63,8 @@ record ConsumeOptions(ConsumerConfig config, int maxRecords, int maxDeliveries) 
                         "max_deliveries",
                         start.getMaxDeliveries(),
                         DEFAULT_DELIVERIES,
-                        MAX_DELIVERIES));
+                        MAX_DELIVERIES),
+                start.getUntilEnd());
     }
 
     private static int valueOrDefault(String field, int requested, int defaultValue, int max) {

@@ -20,6 +20,7 @@ import dev.weir.client.ConsumerRebalanceListener;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
 import dev.weir.metadata.security.QuotaKey;
 
 import io.grpc.stub.ServerCallStreamObserver;
@@ -70,7 +71,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
 
     /// The reason for ending the stream.
     ///
-    /// @param error empty if the client ended it
+    /// @param error empty if the client ended it, or the group has reached the end offsets
     private record EndReason(Optional<ApiError> error) {}
 
     private final ConsumeStreamFactory streams;
@@ -110,6 +111,9 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
 
     /// Whether fetching is paused because the client is slow or memory is short.
     private boolean isPaused;
+
+    /// Null unless the client has set `until_end`.
+    private @Nullable ConsumeEndOffsets endOffsets;
 
     ConsumeStream(
             ConsumeStreamFactory streams,
@@ -229,20 +233,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     void run() {
         EndReason reason;
         try (var client = streams.client(caller)) {
-            var member = client.consumer(options.config(), new RebalanceHandler());
-            consumer = member;
-            try (buffered;
-                    memory;
-                    throttle) {
-                reason = serve(member);
-            } catch (ClientException.CorruptBatch corruption) {
-                // Commit the records delivered before the corrupt batch, so that they are not
-                // redelivered.
-                awaitAndCommit(member, _ -> true);
-                throw corruption;
-            } finally {
-                member.close(CLOSE_TIMEOUT);
-            }
+            reason = consume(client);
         } catch (ClientException e) {
             reason = new EndReason(Optional.of(ApiErrorMapper.toError(e)));
         } catch (RuntimeException | Error e) {
@@ -262,6 +253,29 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         }
     }
 
+    private EndReason consume(WeirClient client) {
+        if (options.untilEnd()) {
+            endOffsets = new ConsumeEndOffsets(client, options.config());
+            if (endOffsets.checkReached()) {
+                return new EndReason(Optional.empty());
+            }
+        }
+        var member = client.consumer(options.config(), new RebalanceHandler());
+        consumer = member;
+        try (buffered;
+                memory;
+                throttle) {
+            return serve(member);
+        } catch (ClientException.CorruptBatch corruption) {
+            // Commit the records delivered before the corrupt batch, so that they are not
+            // redelivered.
+            awaitAndCommit(member, _ -> true);
+            throw corruption;
+        } finally {
+            member.close(CLOSE_TIMEOUT);
+        }
+    }
+
     private EndReason serve(Consumer member) {
         while (true) {
             var endReason = end.get();
@@ -277,6 +291,13 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
             if (endReason != null) {
                 return endReason;
             }
+            if (endOffsets != null && endOffsets.isCheckDue() && isSettled()) {
+                if (endOffsets.checkReached()) {
+                    return new EndReason(Optional.empty());
+                }
+                uncommitted.putAll(endOffsets.uncommittedPositions(member));
+                startCommit(member);
+            }
             if (isMemoryRevoked.getAndSet(false)) {
                 dropReadAhead(member);
             }
@@ -284,17 +305,37 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
                 deliver(buffered.next(options.maxRecords()));
             } else if (canDeliver() && !memory.isWaiting()) {
                 isPaused = false;
-                member.resume(member.assignment());
+                member.resume(
+                        endOffsets == null ? member.assignment() : endOffsets.readable(member));
                 pollBatches(member);
             } else if (memory.isWaiting() || !awaitSignal()) {
                 // The client is slow or throttled, or memory is short. Keep polling while paused,
                 // because rebalances are handled in polls.
                 isPaused = true;
                 member.pause(member.assignment());
-                member.pollBatch(POLL_TIMEOUT).ifPresent(buffered::add);
+                poll(member, pollTimeout()).ifPresent(buffered::add);
             }
             countSkips(member);
         }
+    }
+
+    /// Returns whether everything below the member's positions is processed, and no commit is
+    /// pending.
+    private boolean isSettled() {
+        return buffered.isEmpty()
+                && unprocessed.isEmpty()
+                && uncommitted.isEmpty()
+                && commit.isDone()
+                && results.failure().isEmpty();
+    }
+
+    private Duration pollTimeout() {
+        return endOffsets == null ? POLL_TIMEOUT : ConsumeEndOffsets.CHECK_INTERVAL;
+    }
+
+    private Optional<FetchedBatch> poll(Consumer member, Duration timeout) {
+        return member.pollBatch(timeout)
+                .filter(batch -> endOffsets == null || endOffsets.admit(member, batch));
     }
 
     private boolean canDeliver() {
@@ -306,7 +347,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     /// Waits for a batch, then adds those that are already available, so that small batches share a
     /// delivery.
     private void pollBatches(Consumer member) {
-        var next = member.pollBatch(POLL_TIMEOUT);
+        var next = poll(member, pollTimeout());
         memory.release();
         while (next.isPresent()) {
             buffered.add(next.get());
@@ -336,9 +377,9 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         memory.release();
     }
 
-    private static Optional<FetchedBatch> pollWithoutWaiting(Consumer member) {
+    private Optional<FetchedBatch> pollWithoutWaiting(Consumer member) {
         try {
-            return member.pollBatch(Duration.ZERO);
+            return poll(member, Duration.ZERO);
         } catch (ClientException.CorruptBatch _) {
             // Deliver the buffered records first. The next poll throws the same error again.
             return Optional.empty();
