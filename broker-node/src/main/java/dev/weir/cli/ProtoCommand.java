@@ -3,6 +3,7 @@ package dev.weir.cli;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -56,6 +57,13 @@ final class ProtoCommand implements Callable<Integer> {
                             + " are overwritten.")
     private Path directory = Path.of("");
 
+    @Option(
+            names = "--no-imports",
+            description =
+                    "Omit the google/rpc files, for projects in which a library provides them, such"
+                            + " as grpc-protobuf in Java.")
+    private boolean noImports;
+
     @Spec
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
@@ -63,6 +71,9 @@ final class ProtoCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         for (var name : FILES) {
+            if (noImports && name.startsWith("google/")) {
+                continue;
+            }
             var file = directory.resolve(name);
             Files.createDirectories(file.getParent());
             try (var in = ProtoCommand.class.getResourceAsStream("/" + name)) {

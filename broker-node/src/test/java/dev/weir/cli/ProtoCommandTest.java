@@ -43,6 +43,19 @@ class ProtoCommandTest {
     }
 
     @Test
+    void noImportsWritesOnlyTheFilesOfWeir() throws IOException {
+        var out = new PrintWriter(new StringWriter());
+
+        assertThat(Weir.run(out, out, "proto", "--no-imports", target())).isZero();
+
+        assertThat(protos(Path.of(target())))
+                .isEqualTo(
+                        protos(SOURCES).stream()
+                                .filter(file -> file.startsWith("weir/v1"))
+                                .toList());
+    }
+
+    @Test
     void allProtoImportsExist() throws IOException {
         for (var file : protos(SOURCES)) {
             assertThat(Files.readAllLines(SOURCES.resolve(file)))

@@ -35,7 +35,8 @@ final class ErrorsDocGenerator {
                 Python   dict(error.trailing_metadata() or ()).get("weir-reason")
                 Node     error.metadata.get("weir-reason")[0]
                 Go       trailer.Get("weir-reason")            // pass grpc.Trailer(&trailer) as a call option
-                Java     Status.trailersFromThrowable(e).get(Metadata.Key.of("weir-reason", Metadata.ASCII_STRING_MARSHALLER))
+                Java     Status.trailersFromThrowable(e)
+                             .get(io.grpc.Metadata.Key.of("weir-reason", io.grpc.Metadata.ASCII_STRING_MARSHALLER))
                 ```
 
                 ## Errors on streams
