@@ -2,6 +2,7 @@
 package dev.weir.client;
 
 import dev.weir.api.v1.TopicRef;
+import dev.weir.record.Compression;
 
 import io.grpc.Status;
 import io.grpc.StatusOr;
@@ -32,6 +33,19 @@ final class ClasspathCheck {
             var unusedResult = StatusOr.fromValue("");
             return client.get();
         } catch (LinkageError | ServiceConfigurationError e) {
+            throw new ClientException.IncompatibleClasspath(e);
+        }
+    }
+
+    /// Loads a producer's codec before the producer accepts records.
+    ///
+    /// @throws ClientException.IncompatibleClasspath if its library cannot be loaded
+    static void requireCodec(Compression compression) {
+        try {
+            if (compression != Compression.NONE) {
+                compression.preload();
+            }
+        } catch (LinkageError e) {
             throw new ClientException.IncompatibleClasspath(e);
         }
     }

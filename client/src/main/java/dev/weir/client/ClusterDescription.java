@@ -63,7 +63,7 @@ public sealed interface ClusterDescription permits Results.ClusterDescriptionImp
         /// served the request is too old to report it.
         int minFeatureLevel();
 
-        /// Returns the highest such level, inclusive, or 0 in the same case.
+        /// Returns the highest feature level, inclusive, or 0 as for [#minFeatureLevel].
         int maxFeatureLevel();
     }
 

@@ -52,6 +52,9 @@ final class FetchedBatchDecoder {
                     nextOffset = record.offset() + 1;
                 }
             }
+        } catch (LinkageError e) {
+            // The batch is intact, but its codec cannot be loaded.
+            throw new ClientException.IncompatibleClasspath(e);
         } catch (RecordFormatException e) {
             var corruption =
                     new ClientException.CorruptBatch(

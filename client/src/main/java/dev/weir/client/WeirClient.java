@@ -70,6 +70,7 @@ public final class WeirClient implements AutoCloseable {
     /// Creates a producer with its own sender thread and, unless the client uses
     /// [#withChannelFactory], its own connections. The caller must close it.
     public Producer producer(ProducerConfig producerConfig) {
+        ClasspathCheck.requireCodec(producerConfig.compression());
         return new Producer(producerConfig, config, producerConnections.apply(nodes), "");
     }
 
@@ -99,6 +100,7 @@ public final class WeirClient implements AutoCloseable {
     }
 
     private Transactions newTransactions(TransactionConfig transactionConfig) {
+        ClasspathCheck.requireCodec(transactionConfig.producer().compression());
         return new Transactions(transactionConfig, config, producerConnections.apply(nodes));
     }
 

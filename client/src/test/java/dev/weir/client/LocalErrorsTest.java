@@ -4,9 +4,11 @@ package dev.weir.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.record.Compression;
+
+import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.inprocess.InProcessChannelBuilder;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -14,12 +16,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.File;
-import java.net.URL;
-import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Tests that errors on the client's side name their cause, and are not attributed to a node.
 @Timeout(60)
@@ -32,25 +34,29 @@ class LocalErrorsTest {
                 "proto-google-common",
                 "grpc-core",
                 "grpc-netty",
-                "netty-transport"
+                "netty-transport",
+                "zstd-jni"
             })
-    void connectReportsMissingLibrary(String library) throws Exception {
-        var urls = new ArrayList<URL>();
-        for (var entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
-            if (!Path.of(entry).getFileName().toString().startsWith(library)) {
-                urls.add(Path.of(entry).toUri().toURL());
-            }
-        }
-        try (var loader =
-                new URLClassLoader(
-                        urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
-            var connect =
-                    loader.loadClass(WeirClient.class.getName()).getMethod("connect", String.class);
+    void missingLibraryIsReportedBeforeTheFirstRequest(String library) throws Exception {
+        // A class loader would not do: unloading its copy of Netty's native library breaks ours.
+        var classPath =
+                Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                        .filter(entry -> !new File(entry).getName().startsWith(library))
+                        .collect(Collectors.joining(File.pathSeparator));
+        var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        var process =
+                new ProcessBuilder(
+                                java,
+                                "-XX:TieredStopAtLevel=1",
+                                "-cp",
+                                classPath,
+                                Application.class.getName())
+                        .redirectErrorStream(true)
+                        .start();
 
-            assertThatThrownBy(() -> connect.invoke(null, "127.0.0.1:1"))
-                    .cause()
-                    .hasMessageContaining("the class path is incompatible");
-        }
+        assertThat(process.getInputStream())
+                .asString(StandardCharsets.UTF_8)
+                .contains("the class path is incompatible");
     }
 
     @Test
@@ -59,7 +65,8 @@ class LocalErrorsTest {
                 WeirClient.withChannelFactory(
                         ConnectionConfig.of("127.0.0.1:1"),
                         _ ->
-                                InProcessChannelBuilder.forName("unused")
+                                ManagedChannelBuilder.forTarget("127.0.0.1:1")
+                                        .usePlaintext()
                                         .defaultLoadBalancingPolicy("lost_policy")
                                         .build())) {
             assertThatThrownBy(() -> client.admin().serverInfo())
@@ -95,6 +102,15 @@ class LocalErrorsTest {
             assertThatThrownBy(() -> client.admin().serverInfo())
                     .isInstanceOf(ClientException.Unreachable.class)
                     .hasMessageContainingAll("127.0.0.1:1", "Connection refused");
+        }
+    }
+
+    /// Runs in a JVM that lacks one library.
+    static final class Application {
+        static void main() {
+            try (var client = WeirClient.connect("127.0.0.1:1")) {
+                client.producer(ProducerConfig.DEFAULT.withCompression(Compression.ZSTD)).close();
+            }
         }
     }
 }
