@@ -104,11 +104,11 @@
 
   <profiles>
     <profile>
-      <!-- Tests the release artifacts: the integration tests in dev.weir.it.artifacts, which are tagged "artifacts".
+      <!-- Tests the release artifacts: the integration tests that are tagged "artifacts".
            They need root and additional tools; see CONTRIBUTING.md. -->
       <id>artifacts</id>
       <properties>
-        <it.test>dev/weir/it/artifacts/*IT</it.test>
+        <it.test>dev/weir/it/artifacts/*IT,ClientPackagingIT</it.test>
         <weir.it.groups>artifacts</weir.it.groups>
         <weir.it.excludedGroups/>
         <weir.it.parallel>false</weir.it.parallel>
