@@ -142,7 +142,11 @@ public final class LargeHttp2Frames {
 
         @Override
         public void handlerAdded(ChannelHandlerContext ctx) {
-            connection.setCumulator(new AdaptiveCumulator(MIN_RETAINED_READ_BYTES));
+            try {
+                connection.setCumulator(new AdaptiveCumulator(MIN_RETAINED_READ_BYTES));
+            } catch (NoClassDefFoundError ignored) {
+                // An application's BOM has set an earlier Netty 4.2. The default only copies more.
+            }
             if (isServer) {
                 InterleavedFrameCopier.install(connection.decoder());
                 ctx.pipeline().addBefore(ctx.name(), null, new FlushConsolidator());
