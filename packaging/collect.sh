@@ -7,7 +7,8 @@ export LC_ALL
 version=$1
 cd "$(dirname "$0")"
 dist=target/dist
-rm -rf "$dist"
+# Also delete the layers of the previous image, because Jib never evicts them from its cache.
+rm -rf "$dist" target/layers
 mkdir -p "$dist"
 
 # Use a hard link if possible, because the binary is 100 MB.

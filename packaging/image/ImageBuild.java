@@ -86,6 +86,8 @@ final class ImageBuild {
                 .setCreationTime(timestamp)
                 .containerize(
                         Containerizer.to(TarImage.at(archive).named("weir:" + version))
+                                // By default, all users share one cache in /tmp.
+                                .setApplicationLayersCache(Path.of("target/layers"))
                                 .setBaseImageLayersCache(Path.of("target/base-layers")));
     }
 
