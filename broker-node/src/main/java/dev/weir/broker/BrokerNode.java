@@ -180,6 +180,7 @@ public final class BrokerNode implements AutoCloseable {
         BrokerNode node = null;
         try {
             StartupErrors.requireWritable(config.dataDir());
+            StartupErrors.requireWritableFileSystem(config.metadataDir());
             DuplicateNodeMarker.requireAbsent(config.dataDir());
             LoopbackCheck.run(config);
             node =

@@ -174,8 +174,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                 || replacer.isReplacing()) {
             return Optional.of("the node has not taken its place as a voter yet");
         }
-        return member().filter(running -> running.quorum().isStale())
-                .map(_ -> "the node's metadata log is an older copy and is catching up");
+        return member().flatMap(VoterMetadataAccess::readinessFailure);
     }
 
     /// Applies `setting` to the current member and to every later one.

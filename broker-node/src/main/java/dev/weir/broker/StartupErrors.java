@@ -80,14 +80,19 @@ final class StartupErrors {
                                 throw new ConfigException(message);
                             });
         }
-        var existing = dataDir;
+        requireWritableFileSystem(dataDir);
+    }
+
+    /// Fails if the directory, which need not exist, is on a read-only file system.
+    static void requireWritableFileSystem(Path directory) {
+        var existing = directory;
         while (!Files.exists(existing) && existing.getParent() != null) {
             existing = existing.getParent();
         }
         if (!Files.isWritable(existing) && isReadOnly(existing)) {
             throw new ConfigException(
-                    "data.dir=%s is on a read-only file system: mount a writable volume there, or check the disk if it was remounted read-only"
-                            .formatted(dataDir));
+                    "%s is on a read-only file system: mount a writable volume there, or check the disk if it was remounted read-only"
+                            .formatted(directory));
         }
     }
 

@@ -49,6 +49,23 @@ final class VoterMetadataAccess implements AutoCloseable {
         return quorum;
     }
 
+    /// Returns the reason why this voter could not form a majority with each of the running voters.
+    /// After a change of address, one of them may still have the old one in its DNS cache. Does not
+    /// block.
+    Optional<String> readinessFailure() {
+        if (quorum.isStale()) {
+            return Optional.of("the node's metadata log is an older copy and is catching up");
+        }
+        var status = quorum.status();
+        var brokers = quorum.image().brokers();
+        return status.voters().stream()
+                .filter(voter -> voter.nodeId() != status.nodeId() && !quorum.isConfirmedBy(voter))
+                .flatMap(voter -> brokers.broker(voter.nodeId()).stream())
+                .filter(broker -> !broker.isFenced())
+                .findFirst()
+                .map(broker -> "voter " + broker.nodeId() + " has not reached this node yet");
+    }
+
     VoterMetadataReplica replica() {
         return replica;
     }

@@ -2,6 +2,7 @@
 package dev.weir.cli;
 
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.formation.InitialVotersFile;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.VoterDirectory;
 import dev.weir.replica.storage.DataDirectory;
@@ -82,9 +83,11 @@ final class DiscardHistoryCommand implements Callable<Integer> {
                     metadata,
                     config.nodeId(),
                     name,
-                    () ->
-                            ReplicaQuarantiner.discard(
-                                    directories, name, clusterId, config.nodeId()));
+                    () -> {
+                        new InitialVotersFile(config.dataDir())
+                                .replaceIfPresent(config.quorumVoters());
+                        ReplicaQuarantiner.discard(directories, name, clusterId, config.nodeId());
+                    });
         }
         print(config, directories, replicas, name);
         return 0;

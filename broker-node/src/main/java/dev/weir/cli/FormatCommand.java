@@ -88,7 +88,7 @@ final class FormatCommand implements Callable<Integer> {
                         isSkipped ? metadata.orElseThrow().clusterId() : UUID.randomUUID());
         if (isMetadataNew && cluster != null && cluster.id != null && config.startsOwnQuorum()) {
             throw new CommandFailedException(
-                    "quorum.voters in %s has no directory id, so this node would start a second quorum with the id of an existing cluster: set cluster.bootstrap to join that cluster, or use --new-cluster"
+                    "%s names no other node and has no directory id, so this node would start a second quorum with the id of an existing cluster: set cluster.bootstrap to join that cluster, or use --new-cluster"
                             .formatted(configFile.describe()));
         }
         var voter = directories.format(clusterId);

@@ -2,6 +2,7 @@
 package dev.weir.cli;
 
 import dev.weir.broker.config.ConfigException;
+import dev.weir.broker.lifecycle.RegistrationException;
 import dev.weir.client.tls.TlsException;
 import dev.weir.log.disk.PermissionDiagnostics;
 import dev.weir.metadata.QuorumException;
@@ -28,6 +29,9 @@ final class ServerExitCode {
     private static boolean isMisconfiguration(Throwable failure) {
         return failure instanceof ConfigException
                 || failure instanceof TlsException
+                || failure instanceof RegistrationException
+                || failure instanceof QuorumException.Superseded
+                || failure instanceof QuorumException.WipedDirectory
                 || failure instanceof StorageException.ForeignDirectory
                 || failure instanceof StorageException.NotFormatted
                 || failure instanceof StorageException.NotEmpty

@@ -181,6 +181,32 @@ class StaticConfigurationTest {
                                 UUID.fromString(cluster.get(1, "cluster.id")), List.of()));
     }
 
+    @Test
+    @Tag("long")
+    void firstNodeOfAGrownClusterDoesNotElectItselfAfterItsHistoryIsDiscarded() {
+        startWithTopic(1, 3);
+        assertThat(cluster.run("cluster voters 1,2,3").err()).contains("add cluster.bootstrap");
+        cluster.stop(1);
+        var voters =
+                IntStream.of(1, 2, 3)
+                        .mapToObj(
+                                id ->
+                                        id
+                                                + "@"
+                                                + cluster.get(id, "quorum.listen.address")
+                                                + ":"
+                                                + directoryId(id))
+                        .toList();
+
+        CliRunResult.of(
+                        "discard-history --execute --config %s --override quorum.voters=%s"
+                                .formatted(cluster.file(1), String.join(",", voters)))
+                .succeeded();
+        cluster.start(1);
+
+        assertThat(cluster.runOn(1, "topic list").succeeded()).contains("orders");
+    }
+
     private void startWithTopic(int initialCount, int count) {
         var ids = IntStream.rangeClosed(1, count).toArray();
         cluster.configureStatically(initialCount, count);

@@ -174,7 +174,7 @@ class StartupIT {
     }
 
     @Test
-    void startThatFailsAtRegistrationExitsWithCode1() throws Exception {
+    void startThatFailsAtRegistrationExitsWithCode78() throws Exception {
         try (var node = DevNodeProcess.start(directory.resolve("dev"))) {
             var original = BrokerConfig.load(node.config());
             var config = directory.resolve("duplicate.properties");
@@ -201,7 +201,7 @@ class StartupIT {
             var result = CliRunner.run("server", "--config", config.toString());
 
             assertThat(result.err()).contains("error: ", "node.id=1 is in use");
-            assertThat(result.exitCode()).isEqualTo(1);
+            assertThat(result.exitCode()).isEqualTo(78);
         }
     }
 

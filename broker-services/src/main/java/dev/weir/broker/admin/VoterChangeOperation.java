@@ -136,7 +136,7 @@ final class VoterChangeOperation {
                                 .formatted(nodeId, target.getLast().endpoint()));
             } else if (role.get().startsOwnQuorum() && nodeIds.size() > 1) {
                 warnings.add(
-                        "quorum.voters of node %d has no directory id, so the node would start a second quorum if it were formatted again; add cluster.bootstrap to its configuration file"
+                        "the configuration of node %d names no other node and no directory id, so the node would start a second quorum if it were formatted again; add cluster.bootstrap to its configuration file"
                                 .formatted(nodeId));
             }
         }

@@ -221,14 +221,18 @@ public final class BrokerConfig {
     }
 
     /// Returns whether this file makes any newly formatted node start a quorum of its own: its
-    /// entry in `quorum.voters` has no directory ID, and it names no cluster to join.
+    /// entry in `quorum.voters` has no directory ID or it is the only initial node, and it names no
+    /// other node.
     public boolean startsOwnQuorum() {
+        if (!initialNodes().isEmpty() && quorumVoters().isEmpty()) {
+            return bootstrapAddresses().equals(List.of(internalAdvertisedAddress()));
+        }
         return bootstrapAddresses().isEmpty()
                 && quorumVoters().stream().anyMatch(voter -> voter.directoryId() == null);
     }
 
     /// Returns whether the node is configured to start as an observer, which replicates the
-    /// metadata without voting. A voter change can give it another role.
+    /// metadata without voting. Cluster formation or a voter change can give it another role.
     public boolean isObserver() {
         return !bootstrapAddresses().isEmpty()
                 && quorumVoters().stream().noneMatch(voter -> voter.nodeId() == nodeId());

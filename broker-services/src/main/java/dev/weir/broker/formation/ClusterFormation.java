@@ -112,6 +112,7 @@ public final class ClusterFormation {
                                             voter.directoryId()))
                     .toList();
         }
+        // Without a directory id, the member waits to be added unless its log makes it a voter.
         return List.of(new VoterConfig(config.nodeId(), ownAddress, null));
     }
 
@@ -154,7 +155,7 @@ public final class ClusterFormation {
             case Decision.Wait(var reason) -> waitReason = reason;
             case Decision.WrongCluster(var address, var clusterId) ->
                     throw new ConfigException(
-                            "cluster.id is %s, but the node at %s belongs to cluster %s: correct cluster.id, and empty %s, which has no records but was formatted with the wrong id"
+                            "cluster.id is %s, but the node at %s belongs to cluster %s: correct cluster.id, and empty %s and metadata.dir, which have no records but were formatted with the wrong id"
                                     .formatted(
                                             config.clusterId(),
                                             address,

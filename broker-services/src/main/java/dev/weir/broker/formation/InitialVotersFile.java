@@ -19,10 +19,10 @@ import java.util.stream.Collectors;
 /// has one line for each voter with which the cluster was formed, in the format of `quorum.voters`.
 ///
 /// The methods block, and throw [QuorumException] if the file is corrupt or inaccessible.
-final class InitialVotersFile {
+public final class InitialVotersFile {
     private final Path file;
 
-    InitialVotersFile(Path dataDir) {
+    public InitialVotersFile(Path dataDir) {
         file = dataDir.resolve("initial-voters");
     }
 
@@ -30,7 +30,10 @@ final class InitialVotersFile {
     Optional<List<QuorumVoter>> read() {
         try {
             return Optional.of(
-                    Files.readAllLines(file).stream().map(InitialVotersFile::parse).toList());
+                    Files.readAllLines(file).stream()
+                            .map(VoterConfig::parse)
+                            .map(InitialVotersFile::toVoter)
+                            .toList());
         } catch (NoSuchFileException _) {
             return Optional.empty();
         } catch (IOException e) {
@@ -40,13 +43,22 @@ final class InitialVotersFile {
         }
     }
 
-    private static QuorumVoter parse(String line) {
-        var voter = VoterConfig.parse(line);
+    private static QuorumVoter toVoter(VoterConfig voter) {
         var directoryId = voter.directoryId();
         if (directoryId == null) {
             throw new IllegalArgumentException("voter " + voter + " has no directory id");
         }
         return new QuorumVoter(voter.nodeId(), directoryId, voter.address().toEndpoint());
+    }
+
+    /// Replaces the voters if the file exists. A voter whose log is discarded starts from this file
+    /// again, so it must list the current voters. Durable on return.
+    ///
+    /// @param voters entries with directory ids
+    public void replaceIfPresent(List<VoterConfig> voters) {
+        if (Files.exists(file)) {
+            write(voters.stream().map(InitialVotersFile::toVoter).toList());
+        }
     }
 
     /// Writes the file atomically. Durable on return.

@@ -85,7 +85,7 @@ public final class NodeProbes {
         return switch (state.stage()) {
             case STARTING -> Optional.of("the node has not joined the cluster yet");
             case STOPPING -> Optional.of("the node is shutting down");
-            case READY -> replicaFailure().or(quorumFailure);
+            case READY -> quorumFailure.get().or(this::replicaFailure);
         };
     }
 

@@ -65,6 +65,15 @@ class InitialNodeDefaultsTest {
         assertThat(load().advertisedAddress()).hasToString("weir-4:9400");
     }
 
+    @Test
+    void soleInitialNodeStartsItsOwnQuorumUnlessItKnowsAnotherNode() {
+        environment.put("WEIR_CLUSTER_INITIAL_NODES", "1@weir-1");
+        assertThat(load().startsOwnQuorum()).isTrue();
+
+        environment.put("WEIR_CLUSTER_BOOTSTRAP", "weir-2:9402");
+        assertThat(load().startsOwnQuorum()).isFalse();
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',

@@ -405,6 +405,12 @@ public final class MetadataQuorum implements AutoCloseable {
         return gate.addresses().inUse(voter.nodeId() + "-" + voter.directoryId(), voter.address());
     }
 
+    /// Returns whether this process and another voter have reached each other at their quorum
+    /// addresses. Until then, they cannot form a majority together. Does not block.
+    public boolean isConfirmedBy(QuorumStatus.VoterStatus voter) {
+        return gate.isConfirmedBy(voter.nodeId() + "-" + voter.directoryId());
+    }
+
     /// Returns this node's current view of the quorum.
     public QuorumStatus status() {
         return log.status(directory.identity(), image().offset(), controller.isActive());

@@ -112,7 +112,7 @@ public final class FormationRules {
         var nodeIds = voters.stream().map(QuorumVoter::nodeId).toList();
         if (!nodeIds.equals(self.initialNodeIds())) {
             return new Decision.Wait(
-                    "the nodes have the ids %s instead of %s; correct node.id"
+                    "the nodes have the ids %s instead of %s; correct node.id, and empty that node's directories"
                             .formatted(nodeIds, self.initialNodeIds()));
         }
         // One node decides, so that all nodes start with the same voters.

@@ -548,6 +548,11 @@ public final class VoterAdmissionGate implements AutoCloseable {
         }
     }
 
+    /// See [VoterAdmission#isConfirmedBy].
+    public synchronized boolean isConfirmedBy(String peer) {
+        return admission.isConfirmedBy(peer);
+    }
+
     synchronized boolean isRecovering(String peer) {
         return admission.isRecovering(peer);
     }

@@ -76,9 +76,9 @@ final class VoterAdmissionMessages {
                     "this process does not vote, because "
                             + nodes(voters)
                             + " did not reach it at this voter's quorum address. This is normal for"
-                            + " a few seconds after a start. If it persists, stop this process if"
-                            + " it runs on a copy of another node's disk; otherwise check"
-                            + " quorum.voters and the firewall";
+                            + " a few seconds after a start, or until cached DNS records expire. If"
+                            + " it persists, stop this process if it runs on a copy of another"
+                            + " node's disk; otherwise check quorum.voters and the firewall";
         };
     }
 
