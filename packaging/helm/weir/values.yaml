@@ -41,6 +41,9 @@ service:
   type: ClusterIP
   annotations: {}
 
+# With OnDelete, you replace the pods yourself after a change.
+updateStrategy: RollingUpdate
+
 # Whether each pod needs its own Kubernetes node. Set it to false only for trials.
 requireSeparateHosts: true
 nodeSelector: {}

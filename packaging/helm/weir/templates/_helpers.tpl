@@ -39,19 +39,19 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
   "cluster.initial.nodes" (join "," $initial)
   "internal.advertised.address" (printf "%s-$(WEIR_NODE_ID).%s:9402" .Release.Name $domain)
   "metrics.address" "0.0.0.0:9403"
-  "console.address" "0.0.0.0:9404"
   "console.allowed.hosts" (printf "%s-bootstrap.%s.svc" .Release.Name .Release.Namespace) }}
 {{- with $added }}
   {{- $_ := set $config "cluster.bootstrap" (join "," .) }}
 {{- end }}
 {{- if .Values.tls.enabled }}
   {{- $_ := set $config "tls.dir" "/etc/weir/tls/node-$(WEIR_NODE_ID)" }}
-{{- else }}
-  {{- $_ := set $config "insecure.listeners" "true" }}
 {{- end }}
 {{- range $key, $value := .Values.config }}
   {{- /* Helm reads numbers as floats, and would print 10485760 as 1.048576e+07. */}}
   {{- $_ := set $config $key (kindIs "string" $value | ternary $value (toJson $value)) }}
+{{- end }}
+{{- if not .Values.tls.enabled }}
+  {{- $_ := set $config "insecure.listeners" "true" }}
 {{- end }}
 {{- toYaml $config }}
 {{- end }}

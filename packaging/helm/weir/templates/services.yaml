@@ -27,4 +27,3 @@ spec:
   selector: {{- include "weir.selectorLabels" . | nindent 4 }}
   ports:
     - {name: client, port: 9400}
-    - {name: console, port: 9404}

@@ -16,7 +16,7 @@ spec:
   # No node is ready without a majority, so the pods must start together. Updates still replace one at a time.
   podManagementPolicy: Parallel
   updateStrategy:
-    type: {{ .Values.maintenance | ternary "OnDelete" "RollingUpdate" }}
+    type: {{ .Values.maintenance | ternary "OnDelete" .Values.updateStrategy }}
   selector:
     matchLabels: {{- include "weir.selectorLabels" . | nindent 6 }}
   template:
@@ -62,7 +62,6 @@ spec:
             - {name: quorum, containerPort: 9401}
             - {name: internal, containerPort: 9402}
             - {name: metrics, containerPort: 9403}
-            - {name: console, containerPort: 9404}
           {{- if .Values.maintenance }}
           command: [sleep, infinity]
           {{- else }}
@@ -107,6 +106,8 @@ spec:
               {{- range $index := until (int .Values.replicas) }}
               - secret:
                   name: {{ $.Release.Name }}-{{ add1 $index }}-tls
+                  # A missing secret must stop only its own node.
+                  optional: true
                   items:
                     {{- range list "tls.crt" "tls.key" "ca.crt" }}
                     - {key: {{ . }}, path: node-{{ add1 $index }}/{{ . }}}
