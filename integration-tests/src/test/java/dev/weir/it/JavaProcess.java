@@ -13,7 +13,7 @@ import java.util.List;
 /// Runs the main method of a test class in a process of its own, so that it can be killed.
 ///
 /// Not thread-safe.
-final class JavaProcess implements AutoCloseable {
+public final class JavaProcess implements AutoCloseable {
     private final ProcessBuilder builder;
     private final Path log;
     private Process process;
@@ -21,7 +21,7 @@ final class JavaProcess implements AutoCloseable {
     /// Starts the process.
     ///
     /// @param log receives the output of all its runs
-    JavaProcess(Class<?> main, Path log, String... arguments) {
+    public JavaProcess(Class<?> main, Path log, String... arguments) {
         var command =
                 new ArrayList<>(
                         List.of(
@@ -52,7 +52,7 @@ final class JavaProcess implements AutoCloseable {
     }
 
     /// Returns the output so far.
-    String output() {
+    public String output() {
         try {
             return Files.readString(log);
         } catch (IOException e) {
@@ -61,7 +61,7 @@ final class JavaProcess implements AutoCloseable {
     }
 
     /// Fails if the process has exited by itself.
-    void assertAlive() {
+    public void assertAlive() {
         assertThat(process.isAlive())
                 .withFailMessage(
                         () ->

@@ -21,7 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 ///
 /// Each network locks a numbered slot that determines its names and its subnet, so several can
 /// exist on a machine at the same time.
-final class NamespaceNetwork implements ProcessCluster.NodeEnvironment, AutoCloseable {
+public final class NamespaceNetwork implements ProcessCluster.NodeEnvironment, AutoCloseable {
 
     /// The host number of the test process.
     static final int CLIENT = 254;
@@ -49,7 +49,7 @@ final class NamespaceNetwork implements ProcessCluster.NodeEnvironment, AutoClos
 
     /// Creates the bridge and the hosts 1 to `hosts`. Removes anything that an earlier run left in
     /// the slot.
-    static NamespaceNetwork create(int hosts) {
+    public static NamespaceNetwork create(int hosts) {
         if (!System.getProperty("user.name").equals("root")) {
             throw new AssertionError("network namespaces need root");
         }
@@ -141,6 +141,16 @@ final class NamespaceNetwork implements ProcessCluster.NodeEnvironment, AutoClos
     @Override
     public String extraConfig(int node) {
         return "insecure.listeners=true";
+    }
+
+    /// Returns the file of a host's network namespace, for container runtimes.
+    public Path namespaceFile(int host) {
+        return Path.of("/run/netns", namespace(host));
+    }
+
+    /// Disconnects a host for good, so that its address no longer responds.
+    public void disconnect(int host) {
+        ShellCommand.run("ip", "-n", namespace(host), "link", "set", "eth0", "down");
     }
 
     /// Drops packets from one host to another. The opposite direction is not affected.

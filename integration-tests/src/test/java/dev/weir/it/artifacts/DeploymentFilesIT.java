@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it.artifacts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonParser;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.it.ShellCommand;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/// Validates the Helm chart and the Compose file with `helm` and `docker-compose`, and loads the
+/// variables that they give to a node.
+@Tag("artifacts")
+class DeploymentFilesIT {
+    private static final String CHART = "../packaging/helm/weir";
+    private static final Pattern VARIABLE = Pattern.compile("name: (WEIR_\\w+)\\s+value: \"(.*)\"");
+
+    @Test
+    void chartStartsAllPodsOfThisVersionTogetherAndPublishesUnreadyOnes() throws IOException {
+        ShellCommand.run("helm", "lint", "--strict", CHART);
+
+        assertThat(render("{}"))
+                .contains(
+                        "podManagementPolicy: Parallel",
+                        "publishNotReadyAddresses: true",
+                        imageName());
+    }
+
+    @Test
+    void scalingKeepsTheClusterIdAndTheInitialNodes() {
+        var before = configOf(1, "{}");
+        var added = configOf(5, "{\"replicas\": 5}");
+
+        assertThat(added.clusterId()).isEqualTo(before.clusterId());
+        assertThat(added.initialNodes()).hasSize(3).isEqualTo(before.initialNodes());
+        assertThat(added.bootstrapAddresses()).hasSize(5);
+        assertThat(added.advertisedAddress()).hasToString("weir-5.weir.default.svc:9400");
+        assertThat(added.exposedListeners()).isEmpty();
+    }
+
+    @Test
+    void chartPassesLargeNumbersWithoutAnExponent() {
+        var config = configOf(1, "{\"config\": {\"message.max.bytes\": 10485760}}");
+
+        assertThat(config.get(BrokerConfigKey.MESSAGE_MAX_BYTES)).isEqualTo(10_485_760);
+    }
+
+    @Test
+    void composeFileConfiguresThreeNodesOfThisVersion() throws IOException {
+        var json =
+                ShellCommand.run(
+                        "docker-compose",
+                        "-f",
+                        "../packaging/compose.yaml",
+                        "config",
+                        "--format=json");
+        var services = JsonParser.parseString(json).getAsJsonObject().getAsJsonObject("services");
+
+        for (int id = 1; id <= 3; id++) {
+            var service = services.getAsJsonObject("weir-" + id);
+            var environment =
+                    new HashMap<>(Map.of("HOSTNAME", service.get("hostname").getAsString()));
+            service.getAsJsonObject("environment")
+                    .asMap()
+                    .forEach((name, value) -> environment.put(name, value.getAsString()));
+            assertThat(load(environment).nodeId()).isEqualTo(id);
+            assertThat(service.get("image").getAsString()).isEqualTo(imageName());
+        }
+    }
+
+    private static String imageName() throws IOException {
+        var archive = ReleaseFiles.find("weir-image-*.tar").getFileName().toString();
+        return archive.replaceAll("weir-image-(.*)\\.tar", "weir:$1");
+    }
+
+    private static String render(String valuesJson) {
+        return ShellCommand.run(
+                "helm", "template", "weir", CHART, "--namespace=default", "--set-json", valuesJson);
+    }
+
+    private static BrokerConfig configOf(int nodeId, String valuesJson) {
+        var id = String.valueOf(nodeId);
+        var environment = new HashMap<>(Map.of("WEIR_NODE_ID", id));
+        VARIABLE.matcher(render(valuesJson).replace("$(WEIR_NODE_ID)", id))
+                .results()
+                .forEach(variable -> environment.put(variable.group(1), variable.group(2)));
+        return load(environment);
+    }
+
+    private static BrokerConfig load(Map<String, String> environment) {
+        return BrokerConfig.load(null, environment, Map.of("data.dir", "data"));
+    }
+}
