@@ -236,7 +236,7 @@ final class ClusterInitCommand implements Callable<Integer> {
         return "Copy each node's tls directory to its host, and follow "
                 + (hosts.added.isEmpty()
                         ? "docs/guides/static-configuration.md for a new cluster, or"
-                              + " docs/guides/securing-a-running-cluster.md"
+                                + " docs/guides/securing-a-running-cluster.md"
                         : "'Add a node' in docs/guides/scaling.md");
     }
 }
