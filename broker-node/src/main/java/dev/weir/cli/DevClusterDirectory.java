@@ -68,7 +68,7 @@ final class DevClusterDirectory {
     /// @param nodes the number of nodes; null to use the existing number, or `defaultNodes` for a
     ///   new cluster
     /// @throws CommandFailedException if the existing cluster has a different number of nodes or is
-    ///   incomplete, or if settings or a host are given for it
+    ///   incomplete, or if it has other settings or another host than those given
     static List<Path> prepare(
             Path directory, @Nullable Integer nodes, int defaultNodes, Options options) {
         var root = directory.toAbsolutePath().normalize();
@@ -82,7 +82,7 @@ final class DevClusterDirectory {
                         "%s contains a cluster of %d node(s): omit --nodes, or use another directory"
                                 .formatted(root, existing.size()));
             }
-            if (!options.settings().isEmpty() || options.listenHost() != null) {
+            if (!matches(existing.getFirst(), options)) {
                 throw new CommandFailedException(
                         "%s is already configured: edit node-*/%s, or use another directory"
                                 .formatted(root, CONFIG_NAME));
@@ -91,6 +91,18 @@ final class DevClusterDirectory {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /// Returns whether a node's file already has the options, so that a container can restart with
+    /// the same command.
+    private static boolean matches(Path config, Options options) throws IOException {
+        var host = options.listenHost();
+        var lines = Files.readAllLines(config);
+        return options.settings().entrySet().stream()
+                        .allMatch(
+                                setting ->
+                                        lines.contains(setting.getKey() + "=" + setting.getValue()))
+                && (host == null || host.equals(BrokerConfig.load(config).listenAddress().host()));
     }
 
     private static List<Path> existing(Path root) {

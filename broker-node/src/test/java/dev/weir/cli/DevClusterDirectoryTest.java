@@ -26,6 +26,21 @@ class DevClusterDirectoryTest {
     @TempDir Path directory;
 
     @Test
+    void restartsWithTheSameOptionsButRejectsOthers(@TempDir Path root) {
+        var options = new DevClusterDirectory.Options(0, "0.0.0.0", Map.of("num.partitions", "3"));
+        var created = DevClusterDirectory.prepare(root, 1, 1, options);
+
+        assertThat(DevClusterDirectory.prepare(root, 1, 1, options)).isEqualTo(created);
+        for (var other :
+                List.of(
+                        new DevClusterDirectory.Options(0, "127.0.0.2", Map.of()),
+                        new DevClusterDirectory.Options(0, null, Map.of("num.partitions", "4")))) {
+            assertThatThrownBy(() -> DevClusterDirectory.prepare(root, 1, 1, other))
+                    .hasMessageContaining("is already configured");
+        }
+    }
+
+    @Test
     void allNodesListSameVoters() {
         var configs = load(DevClusterDirectory.prepare(directory, null, 3, BASE));
 
