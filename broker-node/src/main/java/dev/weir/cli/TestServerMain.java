@@ -92,8 +92,7 @@ public final class TestServerMain {
         // Formatting logs before the configuration is available.
         Logging.start(LoggingLevel.WARN);
         var options = new DevClusterDirectory.Options(0, null, section(request, "setting/"));
-        var config =
-                BrokerConfig.load(DevClusterDirectory.prepare(directory, 1, 1, options).getFirst());
+        var config = BrokerConfig.load(format(options));
         Logging.start(config);
         config.warnings().forEach(warning -> err.println("warning: " + warning));
         node = BrokerNode.start(config, this::fail);
@@ -108,6 +107,11 @@ public final class TestServerMain {
             }
         }
         return address;
+    }
+
+    /// Synchronized with [#exit], because formatting would recreate a deleted directory.
+    private synchronized Path format(DevClusterDirectory.Options options) {
+        return DevClusterDirectory.prepare(directory, 1, 1, options).getFirst();
     }
 
     private static Map<String, String> section(Properties request, String prefix) {

@@ -25,8 +25,8 @@ import java.util.Set;
 /// ```
 ///
 /// In a static field, or with `@ExtendWith` on a class, the tests of the class and its nested
-/// classes share one server. In an instance field, or on a method, each test has its own.
-/// Thread-safe.
+/// classes share one server. In an instance field, or on a method, each test has its own, unless
+/// the field belongs to a class with `@TestInstance(PER_CLASS)`. Thread-safe.
 public final class WeirExtension
         implements BeforeAllCallback,
                 BeforeEachCallback,
