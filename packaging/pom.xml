@@ -88,6 +88,33 @@
 
   <profiles>
     <profile>
+      <!-- There is no binary to collect. -->
+      <id>plain-jars</id>
+      <activation>
+        <os>
+          <name>!Linux</name>
+        </os>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>collect</id>
+                <phase>none</phase>
+              </execution>
+              <execution>
+                <id>checksums</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- Adds the container image and the Python wheel; see docs/getting-started/install.md. -->
       <id>release</id>
       <dependencies>
