@@ -13,6 +13,7 @@ import dev.weir.metadata.MetadataException;
 import dev.weir.replica.storage.StorageException;
 
 import java.io.IOException;
+import java.nio.file.AccessMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -89,19 +90,20 @@ final class StartupErrors {
         while (!Files.exists(existing) && existing.getParent() != null) {
             existing = existing.getParent();
         }
-        if (!Files.isWritable(existing) && isReadOnly(existing)) {
+        if (isReadOnly(existing)) {
             throw new ConfigException(
                     "%s is on a read-only file system: mount a writable volume there, or check the disk if it was remounted read-only"
                             .formatted(directory));
         }
     }
 
+    /// `FileStore.isReadOnly` misses a read-only bind mount of a writable file system.
     private static boolean isReadOnly(Path path) {
         try {
-            return Files.getFileStore(path).isReadOnly();
-        } catch (IOException _) {
-            // The first write reports the cause.
+            path.getFileSystem().provider().checkAccess(path, AccessMode.WRITE);
             return false;
+        } catch (IOException e) {
+            return String.valueOf(e.getMessage()).endsWith("Read-only file system");
         }
     }
 

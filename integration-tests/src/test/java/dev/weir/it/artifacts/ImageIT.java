@@ -165,6 +165,18 @@ class ImageIT {
         }
     }
 
+    @Test
+    void readOnlyVolumeIsConfigurationError(@TempDir Path volume) throws IOException {
+        var script =
+                "mount --bind -o ro $1 $1; WEIR_NODE_ID=1 WEIR_DATA_DIR=$1/data $0 server; echo"
+                        + " code $?";
+        var weir = ReleaseFiles.DIST.resolve("weir").toString();
+
+        assertThat(ShellCommand.run("unshare", "-m", "sh", "-c", script, weir, volume.toString()))
+                .hasLineCount(2)
+                .contains("mount a writable volume", "code 78");
+    }
+
     /// Runs the clients in the node's network, but outside its memory limit.
     private static void runLoad(RunningContainer node) {
         var script = "PATH=" + image.root() + "/opt/weir:$PATH\n" + LOAD;
