@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.StreamSupport;
 
@@ -23,7 +24,13 @@ class DevClusterIT {
 
     private static final int EXIT_TIMEOUT_SECONDS = 60;
 
+    /// The ports of three nodes, from the first client port to the last console port.
+    private static final int PORT_RANGE_SIZE = 404;
+
     @TempDir Path directory;
+
+    /// Not 0, because another process could take an ephemeral port before the restart.
+    private final String basePort = String.valueOf(ProcessCluster.freePorts(PORT_RANGE_SIZE));
 
     @Test
     @Tag("long")
@@ -33,7 +40,7 @@ class DevClusterIT {
         var err = CliRunner.read(dev.getErrorStream());
         JsonObject ready;
         try {
-            ready = readyLine(dev);
+            ready = readyLine(dev, err);
             assertThat(ready.getAsJsonArray("nodes")).hasSize(3);
             var bootstrap = ready.get("bootstrap").getAsString();
             CliRunner.run("topic", "create", "kept", "--partitions", "1", "--bootstrap", bootstrap)
@@ -69,7 +76,7 @@ class DevClusterIT {
         var restarted = start();
         var restartedErr = CliRunner.read(restarted.getErrorStream());
         try {
-            var restartedReady = readyLine(restarted);
+            var restartedReady = readyLine(restarted, restartedErr);
             assertThat(node(restartedReady, 2).get("address"))
                     .isEqualTo(node(ready, 2).get("address"));
             assertThat(consume(restartedReady.get("bootstrap").getAsString()))
@@ -81,12 +88,15 @@ class DevClusterIT {
     }
 
     private Process start() {
-        return CliRunner.start("dev", "--dir", directory.toString(), "--base-port", "0");
+        return CliRunner.start("dev", "--dir", directory.toString(), "--base-port", basePort);
     }
 
-    private static JsonObject readyLine(Process dev) throws IOException {
+    private static JsonObject readyLine(Process dev, CompletableFuture<byte[]> err)
+            throws IOException {
         var line = new BufferedReader(dev.inputReader(UTF_8)).readLine();
-        assertThat(line).isNotNull();
+        if (line == null) {
+            throw new AssertionError("weir dev did not start: " + new String(err.join(), UTF_8));
+        }
         return JsonParser.parseString(line).getAsJsonObject();
     }
 
