@@ -449,6 +449,10 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
+            <!-- The default patterns include Test*, which also matches integration tests such as TestServerExamplesIT. -->
+            <includes>
+              <include>**/*Test.java</include>
+            </includes>
             <argLine>@{argLine} ${weir.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <groups>${weir.test.groups}</groups>
