@@ -123,13 +123,12 @@ public final class QuorumRecovery implements AutoCloseable {
         }
         var runningVoters =
                 others.stream().filter(running::containsKey).map(RaftPeerIds::voter).toList();
-        if (running.values().stream().anyMatch(RaftState::isLeader)
-                || (hasMajority(voters, running.keySet())
-                        && hasMajority(oldVoters, running.keySet()))) {
+        if (hasMajority(voters, running.keySet()) && hasMajority(oldVoters, running.keySet())) {
             throw new QuorumException.RecoveryRefused(
                     "the majority is not lost, because voter(s) %s are running; start this node instead. If the voters still elect no leader, stop them all and run this again"
                             .formatted(runningVoters.stream().map(QuorumVoter::nodeId).toList()));
         }
+        requireNoLeader(running);
         requireLongestLog(log.last(), running);
         return new Plan.Recoverable(
                 log.image(),
@@ -196,6 +195,17 @@ public final class QuorumRecovery implements AutoCloseable {
         long available =
                 voters.stream().filter(voter -> isSelf(voter) || running.contains(voter)).count();
         return voters.isEmpty() || 2 * available > voters.size();
+    }
+
+    /// A leader can have a majority of voters that this node does not know or cannot reach.
+    private static void requireNoLeader(Map<RaftPeer, RaftState> running) {
+        for (var voter : running.entrySet()) {
+            if (voter.getValue().isLeader()) {
+                throw new QuorumException.RecoveryRefused(
+                        "node %d is still the leader of the quorum. A leader without a majority steps down within seconds, so run this again; if it remains the leader, start this node instead"
+                                .formatted(RaftPeerIds.nodeId(voter.getKey().getId())));
+            }
+        }
     }
 
     private static void requireLongestLog(RaftLogPosition own, Map<RaftPeer, RaftState> running) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand.AddVoter;
+import dev.weir.metadata.controller.core.ControllerCommand.RemoveVoter;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.metadata.quorum.QuorumRecovery.Plan;
@@ -56,6 +57,27 @@ class QuorumRecoveryTest {
         assertThat(cluster.directory(1)).isDirectoryNotContaining("glob:**/*recovery*");
     }
 
+    /// Node 1 and the leader are not a majority of the four voters that node 1 knows.
+    @Test
+    void refusesWhileQuorumThatHasShrunkHasALeader() {
+        startAndCommit(4, "1");
+        cluster.stop(1);
+        for (int nodeId : List.of(1, 3, 4)) {
+            var removal = new RemoveVoter(nodeId, cluster.voter(nodeId).directoryId());
+            QuorumAwait.until(
+                    "node " + nodeId + " is removed",
+                    () -> {
+                        cluster.leader().submit(removal);
+                        return cluster.leader().quorum().status().voters().stream()
+                                .noneMatch(voter -> voter.nodeId() == nodeId);
+                    });
+        }
+        cluster.alter("2");
+        List.of(3, 4).forEach(cluster::stop);
+
+        assertThatThrownBy(() -> recover(1)).hasMessageContaining("node 2 is still the leader");
+    }
+
     @Test
     void refusesOnNodeWithoutLog() {
         cluster.format(1);
@@ -79,6 +101,10 @@ class QuorumRecoveryTest {
         cluster.stop(1);
         commitOnAll("2");
         List.of(5, 4, 3).forEach(cluster::stop);
+        var survivor = cluster.running().get(2).quorum();
+        QuorumAwait.until(
+                "node 2 is not the leader",
+                () -> survivor.status().role() != QuorumStatus.Role.LEADER);
 
         assertThatThrownBy(() -> recover(1)).hasMessageContaining("node 2 has newer metadata");
 
