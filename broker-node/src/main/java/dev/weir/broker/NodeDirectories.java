@@ -17,8 +17,8 @@ import java.nio.file.Path;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// Formats and inspects a node's data and metadata directories, without opening or locking them.
-/// The methods block.
+/// Formats and inspects a node's data and metadata directories, without opening them. The methods
+/// block.
 public record NodeDirectories(BrokerConfig config) {
     /// Returns whether both the data directory and the metadata directory are formatted.
     public boolean isFormatted() {

@@ -30,7 +30,7 @@ import java.util.Optional;
 public final class RealDisk implements Disk {
 
     /// The name of the file that [#lock] locks.
-    static final String LOCK_FILE = ".lock";
+    public static final String LOCK_FILE = ".lock";
 
     /// The mode of new directories, which keeps other users of the host from reading records.
     private static final FileAttribute<?> OWNER_ONLY =

@@ -33,6 +33,7 @@ public final class MetadataDirectory implements AutoCloseable {
     public static final String IDENTITY_FILE = MetaProperties.FILE_NAME;
 
     private static final String LOCK_NAME = ".lock";
+    private static final String FORMAT_MARKER_NAME = IDENTITY_FILE + ".tmp";
 
     /// The real paths of the directories that this process has locked.
     private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
@@ -59,31 +60,40 @@ public final class MetadataDirectory implements AutoCloseable {
     /// @param prepare creates the files that the directory needs before its first start
     /// @throws QuorumException.NotEmpty if the directory is not empty, even if it is already
     ///   formatted
+    /// @throws QuorumException.DirectoryLocked if another process is formatting it
     public static void format(
             Path path, DirectoryIdentity identity, BiConsumer<Path, DirectoryIdentity> prepare) {
         try {
             PrivateDirectories.create(path);
-            var marker = path.resolve(IDENTITY_FILE + ".tmp");
-            boolean wasInterrupted = Files.exists(marker);
-            try (var entries = Files.newDirectoryStream(path)) {
-                for (var entry : entries) {
-                    boolean isRemainder =
-                            wasInterrupted
-                                    && (entry.equals(marker) || entry.equals(raftPath(path)));
-                    if (!isRemainder && !entry.endsWith("lost+found")) {
-                        throw new QuorumException.NotEmpty(
-                                path, String.valueOf(entry.getFileName()));
-                    }
-                }
+            // The first check keeps the lock file out of a directory that is refused. The second
+            // one detects a process that has formatted the directory in between.
+            requireEmpty(path);
+            var realPath = realPath(path);
+            try (var _ = new MetadataDirectory(path, realPath, identity, lock(path, realPath))) {
+                requireEmpty(path);
+                deleteTree(raftPath(path));
+                Files.write(path.resolve(FORMAT_MARKER_NAME), new byte[0]);
+                AtomicFile.syncDirectory(path);
+                prepare.accept(path, identity);
+                MetaProperties.write(path, identity);
             }
-            deleteTree(raftPath(path));
-            Files.write(marker, new byte[0]);
-            AtomicFile.syncDirectory(path);
         } catch (IOException e) {
             throw new QuorumException.Io(path, "create", e);
         }
-        prepare.accept(path, identity);
-        MetaProperties.write(path, identity);
+    }
+
+    private static void requireEmpty(Path path) throws IOException {
+        var marker = path.resolve(FORMAT_MARKER_NAME);
+        boolean wasInterrupted = Files.exists(marker);
+        try (var entries = Files.newDirectoryStream(path)) {
+            for (var entry : entries) {
+                boolean isRemainder =
+                        wasInterrupted && (entry.equals(marker) || entry.equals(raftPath(path)));
+                if (!isRemainder && !entry.endsWith(LOCK_NAME) && !entry.endsWith("lost+found")) {
+                    throw new QuorumException.NotEmpty(path, String.valueOf(entry.getFileName()));
+                }
+            }
+        }
     }
 
     /// Deletes a subdirectory of a metadata directory with its contents, if it exists.

@@ -133,7 +133,7 @@ final class RecoveryStaging {
             move(
                     staged.resolve(MetadataDirectory.IDENTITY_FILE),
                     directory.path().resolve(MetadataDirectory.IDENTITY_FILE));
-            Files.deleteIfExists(staged);
+            MetadataDirectory.deleteTree(staged);
             afterStep.run();
             move(pending, backup);
         } catch (IOException e) {

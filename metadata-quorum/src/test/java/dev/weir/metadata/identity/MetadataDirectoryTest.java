@@ -59,6 +59,21 @@ class MetadataDirectoryTest {
         assertThatThrownBy(this::format)
                 .isInstanceOf(QuorumException.NotEmpty.class)
                 .hasMessageContaining("something");
+        assertThat(directory.resolve(".lock")).doesNotExist();
+    }
+
+    @Test
+    void rejectsFormatWhileAnotherIsInProgress() {
+        var first = new DirectoryIdentity(IDENTITY.clusterId(), 8, new UUID(5, 6));
+
+        MetadataDirectory.format(
+                directory,
+                first,
+                (_, _) ->
+                        assertThatThrownBy(this::format)
+                                .isInstanceOf(QuorumException.DirectoryLocked.class));
+
+        assertThat(MetadataDirectory.identityOf(directory)).isEqualTo(first);
     }
 
     @Test

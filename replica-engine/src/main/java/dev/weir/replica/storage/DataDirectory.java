@@ -83,7 +83,10 @@ public final class DataDirectory implements AutoCloseable {
     /// Entries that do not prevent formatting: those that file systems create in their root, and
     /// leftovers of an interrupted format.
     private static final Set<String> IGNORED_ENTRIES =
-            Set.of("lost+found", LogDirectoryIdentity.FILE + CheckpointFile.TMP_SUFFIX);
+            Set.of(
+                    "lost+found",
+                    RealDisk.LOCK_FILE,
+                    LogDirectoryIdentity.FILE + CheckpointFile.TMP_SUFFIX);
 
     private static final String CLOCK_CHECKPOINT_FILE = "known-time";
 
@@ -261,12 +264,23 @@ public final class DataDirectory implements AutoCloseable {
     /// @param metadata the node's metadata directory, which may be inside `path`
     /// @throws StorageException.AlreadyFormatted if the directory already has an identity
     /// @throws StorageException.NotEmpty if it contains anything else
+    /// @throws LogException.DirectoryLockedException if another process is formatting it
     public static void format(Path path, Path metadata, LogDirectoryIdentity identity) {
         format(new RealDisk(), path, metadata, identity);
     }
 
     public static void format(Disk disk, Path path, Path metadata, LogDirectoryIdentity identity) {
         disk.createDirectories(path);
+        // The first check keeps the lock file out of a directory that is refused. The second one
+        // detects a process that has formatted the directory in between.
+        requireEmpty(disk, path, metadata);
+        try (var _ = disk.lock(path)) {
+            requireEmpty(disk, path, metadata);
+            identity.writeTo(disk, path);
+        }
+    }
+
+    private static void requireEmpty(Disk disk, Path path, Path metadata) {
         if (!(LogDirectoryIdentity.read(disk, path)
                 instanceof LogDirectoryIdentity.ReadOutcome.Missing)) {
             throw new StorageException.AlreadyFormatted(path);
@@ -279,7 +293,6 @@ public final class DataDirectory implements AutoCloseable {
                 throw new StorageException.NotEmpty(path, name);
             }
         }
-        identity.writeTo(disk, path);
     }
 
     /// Returns whether the storage engine creates an entry of this name in a data directory: a

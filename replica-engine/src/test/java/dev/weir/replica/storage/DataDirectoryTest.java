@@ -15,6 +15,8 @@ import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.disk.Disk;
+import dev.weir.log.disk.DiskFile;
+import dev.weir.log.disk.ForwardingDisk;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.producer.AbortedChunk;
 import dev.weir.log.recovery.AbortedChunkFiles;
@@ -317,6 +319,43 @@ class DataDirectoryTest {
                 .isInstanceOf(StorageException.NotEmpty.class)
                 .hasMessageContaining("orders-0");
         assertThatThrownBy(this::open).isInstanceOf(StorageException.NotFormatted.class);
+    }
+
+    @Test
+    void formatIsRejectedUntilTheLockIsReleased() throws IOException {
+        try (var _ = new RealDisk().lock(Files.createDirectories(path()))) {
+            assertThatThrownBy(this::format)
+                    .isInstanceOf(LogException.DirectoryLockedException.class);
+        }
+
+        format();
+
+        assertThat(DataDirectory.identityOf(path())).contains(IDENTITY);
+    }
+
+    @Test
+    void formatKeepsTheIdentityOfAConcurrentFormat() {
+        var other = new LogDirectoryIdentity(IDENTITY.clusterId(), 2, UUID.randomUUID());
+        var slowDisk =
+                new ForwardingDisk(new RealDisk()) {
+                    @Override
+                    public DiskFile create(Path file) {
+                        return disk.create(file);
+                    }
+
+                    @Override
+                    public Lock lock(Path directory) {
+                        format();
+                        return super.lock(directory);
+                    }
+                };
+
+        assertThatThrownBy(
+                        () ->
+                                DataDirectory.format(
+                                        slowDisk, path(), path().resolve("metadata"), other))
+                .isInstanceOf(StorageException.AlreadyFormatted.class);
+        assertThat(DataDirectory.identityOf(path())).contains(IDENTITY);
     }
 
     @Test
