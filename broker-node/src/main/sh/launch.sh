@@ -78,7 +78,10 @@ size_server_heap() {
 # A small container has no space for the default heap of the node that 'weir dev' starts beside its own JVM.
 size_dev_heap() {
     read_limit
-    if [ -n "$limit_mib" ] && [ "$limit_mib" -le 1024 ]; then
+    [ -n "$limit_mib" ] || return 0
+    # Only the command knows the number of nodes that must fit.
+    jvm="$jvm -Dweir.memory.limit.mib=$limit_mib"
+    if [ "$limit_mib" -le 1024 ]; then
         check_limit
         export WEIR_HEAP="${WEIR_HEAP:-$((limit_mib / 4))m}"
     fi

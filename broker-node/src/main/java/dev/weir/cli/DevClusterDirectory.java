@@ -105,7 +105,8 @@ final class DevClusterDirectory {
                 && (host == null || host.equals(BrokerConfig.load(config).listenAddress().host()));
     }
 
-    private static List<Path> existing(Path root) {
+    /// Returns the configuration files of the nodes in `root`, in node id order.
+    static List<Path> existing(Path root) {
         var configs = new ArrayList<Path>();
         for (var id = 1; id <= MAX_NODES; id++) {
             var config = nodeDirectory(root, id).resolve(CONFIG_NAME);

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 
@@ -44,6 +45,12 @@ import java.util.concurrent.CountDownLatch;
 final class DevCommand implements Callable<Integer> {
 
     private static final int DEFAULT_NODES = 3;
+
+    /// The system property in which `launch.sh` passes the cgroup's memory limit, if there is one.
+    private static final String MEMORY_LIMIT_PROPERTY = "weir.memory.limit.mib";
+
+    /// The smallest memory limit for one node, as in `launch.sh`.
+    private static final int NODE_MEMORY_MIB = 512;
 
     @Option(
             names = "--nodes",
@@ -113,6 +120,7 @@ final class DevCommand implements Callable<Integer> {
                             + ": use 0, or 1 to "
                             + DevClusterDirectory.MAX_BASE_PORT);
         }
+        requireMemory();
         var isTemporary = directory == null;
         var home = directory == null ? Files.createTempDirectory("weir-dev-") : directory;
         List<Path> configs;
@@ -164,6 +172,22 @@ final class DevCommand implements Callable<Integer> {
         // Run until a signal arrives, because the user may restart a killed node by hand.
         new CountDownLatch(1).await();
         return 0;
+    }
+
+    /// Refuses a cluster whose nodes the kernel could kill for lack of memory.
+    private void requireMemory() {
+        var limitMib = Long.getLong(MEMORY_LIMIT_PROPERTY);
+        if (limitMib == null) {
+            return;
+        }
+        int existing = directory == null ? 0 : DevClusterDirectory.existing(directory).size();
+        int count = existing > 0 ? existing : Objects.requireNonNullElse(nodes, DEFAULT_NODES);
+        int requiredMib = count * NODE_MEMORY_MIB;
+        if (limitMib < requiredMib) {
+            throw new CommandFailedException(
+                    "the memory limit of %d MiB is too low for %d nodes: raise it to %d MiB, or create a cluster with --nodes 1"
+                            .formatted(limitMib, count, requiredMib));
+        }
     }
 
     private void printReady(LocalCluster cluster) {

@@ -166,6 +166,14 @@ class ImageIT {
     }
 
     @Test
+    void devRefusesMoreNodesThanFitIntoTheLimit() throws IOException {
+        try (var dev = image.container("dev").memoryLimitMib(512).start()) {
+            assertThat(dev.awaitExit()).isEqualTo(1);
+            assertThat(dev.logs()).hasLineCount(1).contains("3 nodes", "1536 MiB", "--nodes 1");
+        }
+    }
+
+    @Test
     void readOnlyVolumeIsConfigurationError(@TempDir Path volume) throws IOException {
         var script =
                 "mount --bind -o ro $1 $1; WEIR_NODE_ID=1 WEIR_DATA_DIR=$1/data $0 server; echo"
