@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.File;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,20 +44,20 @@ class LocalErrorsTest {
                 Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
                         .filter(entry -> !new File(entry).getName().startsWith(library))
                         .collect(Collectors.joining(File.pathSeparator));
-        var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        var process =
-                new ProcessBuilder(
-                                java,
-                                "-XX:TieredStopAtLevel=1",
-                                "-cp",
-                                classPath,
-                                Application.class.getName())
-                        .redirectErrorStream(true)
-                        .start();
 
-        assertThat(process.getInputStream())
-                .asString(StandardCharsets.UTF_8)
+        assertThat(runApplication(classPath, "-Dcodec=ZSTD"))
                 .contains("the class path is incompatible");
+    }
+
+    @Test
+    void missingNativeSnappyLibraryIsReportedBeforeTheFirstRequest() throws Exception {
+        var output =
+                runApplication(
+                        System.getProperty("java.class.path"),
+                        "-Dcodec=SNAPPY",
+                        "-Dorg.xerial.snappy.lib.name=missing.so");
+
+        assertThat(output).contains("the class path is incompatible", "no native library is found");
     }
 
     @Test
@@ -105,11 +106,23 @@ class LocalErrorsTest {
         }
     }
 
+    private static String runApplication(String classPath, String... jvmOptions)
+            throws IOException {
+        var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        var builder = new ProcessBuilder(java, "-XX:TieredStopAtLevel=1", "-cp", classPath);
+        builder.command().addAll(List.of(jvmOptions));
+        builder.command().add(Application.class.getName());
+        try (var output = builder.redirectErrorStream(true).start().getInputStream()) {
+            return new String(output.readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
+
     /// Runs in a JVM that lacks one library.
     static final class Application {
         static void main() {
+            var codec = Compression.valueOf(System.getProperty("codec"));
             try (var client = WeirClient.connect("127.0.0.1:1")) {
-                client.producer(ProducerConfig.DEFAULT.withCompression(Compression.ZSTD)).close();
+                client.producer(ProducerConfig.DEFAULT.withCompression(codec)).close();
             }
         }
     }

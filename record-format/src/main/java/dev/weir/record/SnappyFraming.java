@@ -2,6 +2,7 @@
 package dev.weir.record;
 
 import org.xerial.snappy.Snappy;
+import org.xerial.snappy.SnappyError;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,6 +25,15 @@ final class SnappyFraming {
 
     /// An upper bound on the compression ratio: in Snappy's format, 3 bytes expand to at most 64.
     private static final int MAX_RATIO = 22;
+
+    static {
+        // The other codecs report a missing native library as a LinkageError, which callers handle.
+        try {
+            Snappy.maxCompressedLength(0);
+        } catch (SnappyError e) {
+            throw new LinkageError("cannot load the native library of snappy-java", e);
+        }
+    }
 
     private SnappyFraming() {}
 
