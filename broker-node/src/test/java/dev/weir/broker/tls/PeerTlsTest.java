@@ -177,21 +177,35 @@ class PeerTlsTest {
 
     @Test
     void probeReportsRefusalWhoseAlertIsLostInAReset() throws Exception {
+        assertThat(probePeerThatResets(2).orElseThrow())
+                .startsWith("it refuses this node's certificate");
+    }
+
+    @Test
+    void probeDoesNotBlameTlsForAPeerThatShutsDown() throws Exception {
+        assertThat(probePeerThatResets(1)).isEmpty();
+    }
+
+    /// Probes a peer that resets some connections after the handshake, and then stops listening.
+    private Optional<String> probePeerThatResets(int connections) throws Exception {
         var probe = security(secondNode).probe();
+        CompletableFuture<Optional<String>> cause;
         try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            server.setSoTimeout(30_000);
             var address = new Endpoint("127.0.0.1", server.getLocalPort());
-            var cause =
+            cause =
                     CompletableFuture.supplyAsync(
                             () -> probe.check(address), Thread::startVirtualThread);
-            try (var socket = server.accept()) {
-                var secured = new TlsPeer(node.tlsDir).over(socket);
-                secured.setUseClientMode(false);
-                secured.startHandshake();
-                socket.setSoLinger(true, 0);
+            for (int i = 0; i < connections; i++) {
+                try (var socket = server.accept()) {
+                    var secured = new TlsPeer(node.tlsDir).over(socket);
+                    secured.setUseClientMode(false);
+                    secured.startHandshake();
+                    socket.setSoLinger(true, 0);
+                }
             }
-
-            assertThat(cause.join().orElseThrow()).startsWith("it refuses this node's certificate");
         }
+        return cause.join();
     }
 
     @Test

@@ -60,7 +60,9 @@ public final class PeerTlsProbe {
                                     + " insecure.peer.connections=true")
                     : Optional.empty();
         }
-        return new Handshake(contexts).check(address);
+        var cause = new Handshake(contexts).check(address);
+        // A peer that is shutting down also resets the connection, but accepts no second one.
+        return cause.isPresent() ? new Handshake(contexts).check(address) : cause;
     }
 
     private static int plaintextResponse(Endpoint address) {
