@@ -21,18 +21,17 @@ elif ! gjf --dry-run --set-exit-if-changed; then
     echo "hint:  ./mvnw -q -N -Pformat validate" >&2
     failed=1
 fi
-while read -r file; do
-    lines=$(wc -l <"$file")
-    if [ "$lines" -gt 1000 ]; then
-        echo "error: $file has $lines lines; the limit is 1000. Split it by responsibility" >&2
-        failed=1
-    fi
-    case $(head -n 1 "$file") in
-        '// SPDX-License-Identifier: Apache-2.0') ;;
-        *)
-            echo "error: $file: the first line must be '// SPDX-License-Identifier: Apache-2.0'" >&2
-            failed=1
-            ;;
-    esac
-done <"$sources"
+awk -v header='// SPDX-License-Identifier: Apache-2.0' '{
+    first = ""
+    for (lines = 0; (getline line <$0) > 0; lines++) if (lines == 0) first = line
+    close($0)
+    if (lines > 1000) {
+        print "error: " $0 " has " lines " lines; the limit is 1000. Split it by responsibility"
+        failed = 1
+    }
+    if (first != header) {
+        print "error: " $0 ": the first line must be \"" header "\""
+        failed = 1
+    }
+} END { exit failed }' "$sources" >&2 || failed=1
 exit $failed

@@ -83,6 +83,7 @@ class BinaryIT {
     }
 
     @Test
+    @Tag("long")
     void concurrentFirstStartsSucceedAndLeaveOneDirectory() throws IOException {
         var empty = createUserHome(directory);
 
@@ -96,6 +97,7 @@ class BinaryIT {
     }
 
     @Test
+    @Tag("long")
     void unwritableHomeWarnsOnceAndUsesFallbackDirectory() throws IOException {
         // Given a `.cache` that is a file, so that not even root can create a directory in it
         Files.writeString(directory.resolve(".cache"), "");
@@ -144,6 +146,7 @@ class BinaryIT {
     }
 
     @Test
+    @Tag("long")
     void unpacksAgainAfterPartialDeletion() throws IOException {
         var environment = createUserHome(directory);
         weir.run(environment, "--version").assertSucceeded();
@@ -205,6 +208,7 @@ class BinaryIT {
     }
 
     @Test
+    @Tag("long")
     void sharedUnpackDirectoryIsReusedByAnotherUser() throws IOException {
         // Given the steps of docs/guides/operations.md, all run by the same user
         var sharedDirectory = Files.createDirectory(directory.resolve("lib")).toString();

@@ -4,6 +4,7 @@ package dev.weir.it;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +46,7 @@ class ControllerFailureDetectionIT {
     }
 
     @Test
+    @Tag("long")
     void retriesFailedElectionBeforeTimerExpires(@TempDir Path directory) throws IOException {
         try (var cluster = ProcessCluster.start(directory, 3);
                 var client = cluster.connect()) {

@@ -24,6 +24,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,6 +80,7 @@ class MixedProtocolGroupIT {
     }
 
     @Test
+    @Tag("long")
     void membersOfAllProtocolsShareGroupAndSurviveLeaderFailure() throws Exception {
         cluster.createTopic(client, "mixed", PARTITIONS);
         var consumed = new ConsumedRecords();

@@ -25,7 +25,7 @@ class SimulatorTest {
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void clusterInvariantsHoldInEverySeed() {
-        assertInvariantsHold(SimulationScenario.CLUSTER, 170);
+        assertInvariantsHold(SimulationScenario.CLUSTER, 50);
     }
 
     @Test
@@ -139,7 +139,7 @@ class SimulatorTest {
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
     @CsvSource({
-        "CLUSTER, 171, 300",
+        "CLUSTER, 51, 420",
         "GROUPS, 101, 400",
         "CLASSIC, 101, 200",
         "TRANSACTIONS, 21, 80"
