@@ -251,8 +251,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private void markVerified() {
         if (hasOpenFailed) {
             LOG.warn(
-                    "Not all logs could be recovered after the data directory's failure; recovery"
-                            + " runs again at the next start");
+                    "Not all logs could be recovered after an I/O error or the loss of the journal;"
+                            + " recovery runs again at the next start");
             return;
         }
         try {

@@ -79,8 +79,8 @@ final class QuarantineManager {
             LOG.atWarn()
                     .addKeyValue("partition", next.id())
                     .log(
-                            "Recovered the log in mode {} after its data directory failed; kept"
-                                    + " offsets [{}, {})",
+                            "Recovered the log in mode {} after an I/O error or the loss of the"
+                                    + " journal; kept offsets [{}, {})",
                             mode,
                             log.logStartOffset(),
                             log.logEndOffset());
