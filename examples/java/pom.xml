@@ -15,6 +15,8 @@
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <!-- The source directory contains target, so a second release build would put the source jar into itself. -->
+    <maven.source.skip>true</maven.source.skip>
   </properties>
 
   <dependencies>
