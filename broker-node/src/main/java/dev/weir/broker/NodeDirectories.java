@@ -8,9 +8,12 @@ import dev.weir.broker.controller.KnownNodeAddresses;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.RealDisk;
+import dev.weir.metadata.QuorumException;
+import dev.weir.metadata.identity.DirectoryIdentity;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.VoterDirectory;
 import dev.weir.replica.storage.DataDirectory;
+import dev.weir.replica.storage.StorageException;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +31,9 @@ public record NodeDirectories(BrokerConfig config) {
 
     /// Writes the cluster, node and directory ids into the directories that are not formatted yet,
     /// so a node that lost one of its two disks keeps the other. Durable on return.
+    ///
+    /// If another process formats a directory at the same time, this call either adopts its result
+    /// or fails because the directory is locked.
     ///
     /// @param clusterId must be the same on every node
     /// @return this node's entry for `quorum.voters`
@@ -48,18 +54,35 @@ public record NodeDirectories(BrokerConfig config) {
                                 found.nodeId()));
         // The data directory comes first, because it contains the metadata directory by default.
         if (data.isEmpty()) {
-            DataDirectory.format(
-                    config.dataDir(),
-                    config.metadataDir(),
-                    new LogDirectoryIdentity(clusterId, config.nodeId(), UUID.randomUUID()));
+            formatData(clusterId);
         }
-        var identity =
-                metadata.orElseGet(
-                        () ->
-                                MetadataQuorum.format(
-                                        config.metadataDir(), clusterId, config.nodeId()));
+        var identity = metadata.orElseGet(() -> formatMetadata(clusterId));
         return new VoterConfig(
                 config.nodeId(), config.quorumAdvertisedAddress(), identity.directoryId());
+    }
+
+    private void formatData(UUID clusterId) {
+        var path = config.dataDir();
+        try {
+            DataDirectory.format(
+                    path,
+                    config.metadataDir(),
+                    new LogDirectoryIdentity(clusterId, config.nodeId(), UUID.randomUUID()));
+        } catch (StorageException.AlreadyFormatted | StorageException.NotEmpty e) {
+            var found = DataDirectory.identityOf(path).orElseThrow(() -> e);
+            requireOwner(path, clusterId, found.clusterId(), found.nodeId());
+        }
+    }
+
+    private DirectoryIdentity formatMetadata(UUID clusterId) {
+        var path = config.metadataDir();
+        try {
+            return MetadataQuorum.format(path, clusterId, config.nodeId());
+        } catch (QuorumException.NotEmpty e) {
+            var found = MetadataQuorum.identityOf(path).orElseThrow(() -> e);
+            requireOwner(path, clusterId, found.clusterId(), found.nodeId());
+            return found;
+        }
     }
 
     private void requireOwner(Path path, UUID clusterId, UUID foundClusterId, int foundNodeId) {

@@ -80,7 +80,7 @@ final class FormatCommand implements Callable<Integer> {
         var metadata = MetadataQuorum.identityOf(config.metadataDir());
         boolean isMetadataNew = metadata.isEmpty();
         var directories = new NodeDirectories(config);
-        boolean wasFormatted = directories.isFormatted();
+        boolean wasFormatted = !isMetadataNew && directories.isFormatted();
         boolean isSkipped = ignoresFormatted && wasFormatted;
         var clusterId =
                 clusterId(

@@ -84,11 +84,12 @@ public final class MetadataDirectory implements AutoCloseable {
 
     private static void requireEmpty(Path path) throws IOException {
         var marker = path.resolve(FORMAT_MARKER_NAME);
-        boolean wasInterrupted = Files.exists(marker);
+
         try (var entries = Files.newDirectoryStream(path)) {
             for (var entry : entries) {
                 boolean isRemainder =
-                        wasInterrupted && (entry.equals(marker) || entry.equals(raftPath(path)));
+                        entry.equals(marker)
+                                || (entry.equals(raftPath(path)) && Files.exists(marker));
                 if (!isRemainder && !entry.endsWith(LOCK_NAME) && !entry.endsWith("lost+found")) {
                     throw new QuorumException.NotEmpty(path, String.valueOf(entry.getFileName()));
                 }
