@@ -145,7 +145,10 @@ final class NodeNameResolverProvider extends NameResolverProvider {
                 }
                 return StatusOr.fromValue(groups);
             } catch (UnknownHostException e) {
-                return failed("no such host: " + address.host(), e);
+                // gRPC logs the cause of every attempt, so it gets one without a stack trace.
+                var cause = new UnknownHostException(e.getMessage());
+                cause.setStackTrace(new StackTraceElement[0]);
+                return failed("no such host: " + address.host(), cause);
             } catch (IOException | RuntimeException e) {
                 return failed("cannot look up " + address.host() + ": " + e.getMessage(), e);
             }
