@@ -19,6 +19,7 @@
 
   <!-- A module may depend only on modules above it. Each module's ArchitectureTest states the rest. -->
   <modules>
+    <module>test-kit</module>
     <module>api-proto</module>
     <module>record-format</module>
     <module>server-common</module>
@@ -76,10 +77,16 @@
     <weir.commit>unknown</weir.commit>
     <!-- Allows -am with -Dtest, although the upstream modules have no matching test. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
-    <!-- JUnit tags. Tests tagged "long" or "manual" run only in the profile of that name. -->
+    <!-- Modules whose test classes other modules use set this to "package". -->
+    <weir.test-jar.phase>none</weir.test-jar.phase>
+    <!-- Modules of generated code, examples or benchmarks set this to true. -->
+    <weir.errorprone.skip>false</weir.errorprone.skip>
+    <!-- JUnit tags select a test's tier; see "Test tiers" in CONTRIBUTING.md. .ci/run and TestTierTest read this list. -->
+    <weir.shards>chaos,disk-faults,network-faults,bank,transactions,clients,artifacts,upgrade</weir.shards>
     <weir.test.groups/>
-    <weir.test.excludedGroups>long,manual</weir.test.excludedGroups>
-    <weir.sources.phase>verify</weir.sources.phase>
+    <weir.test.excludedGroups>long,${weir.shards}</weir.test.excludedGroups>
+    <!-- The profiles "checks" and "format" set the phase in which the sources are checked or formatted. -->
+    <weir.sources.phase>none</weir.sources.phase>
     <weir.sources.mode>check</weir.sources.mode>
     <!-- The absolute path of the directory to which ./mvnw deploy writes a Maven repository. -->
     <weir.repository>${maven.multiModuleProjectDirectory}/target/repository</weir.repository>
@@ -205,6 +212,24 @@
         <type>test-jar</type>
       </dependency>
       <dependency>
+        <groupId>dev.weir</groupId>
+        <artifactId>test-kit</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.weir</groupId>
+        <artifactId>broker-services</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.weir</groupId>
+        <artifactId>broker-node</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-server</artifactId>
         <version>${ratis.version}</version>
@@ -246,6 +271,11 @@
         <groupId>org.assertj</groupId>
         <artifactId>assertj-core</artifactId>
         <version>3.27.7</version>
+      </dependency>
+      <dependency>
+        <groupId>org.awaitility</groupId>
+        <artifactId>awaitility</artifactId>
+        <version>4.3.0</version>
       </dependency>
       <dependency>
         <groupId>org.jspecify</groupId>
@@ -356,6 +386,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit</artifactId>
       <scope>test</scope>
@@ -394,55 +429,14 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <fork>true</fork>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
+            <proc>none</proc>
             <compilerArgs>
               <arg>${weir.lint}</arg>
               <arg>${weir.werror}</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <arg>-Xplugin:ErrorProne ${weir.errorprone}</arg>
-              <!-- A short-lived compiler process finishes sooner without the optimizing JIT. -->
-              <arg>-J-XX:TieredStopAtLevel=1</arg>
-              <arg>-J-XX:+UseSerialGC</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-              <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
-          <executions>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <compilerArgs combine.self="override">
-                  <arg>${weir.lint}</arg>
-                  <arg>-Werror</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -504,6 +498,24 @@
               </manifestEntries>
             </archive>
           </configuration>
+          <executions>
+            <execution>
+              <id>test-jar</id>
+              <phase>${weir.test-jar.phase}</phase>
+              <goals>
+                <goal>test-jar</goal>
+              </goals>
+              <configuration>
+                <!-- Maven resolves test dependencies even with maven.test.skip. The jar is then empty. -->
+                <skip>false</skip>
+                <excludes>
+                  <exclude>logback-test.xml</exclude>
+                  <exclude>junit-platform.properties</exclude>
+                  <exclude>META-INF/services/**</exclude>
+                </excludes>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -657,7 +669,7 @@
           <execution>
             <id>fetch-formatter</id>
             <inherited>false</inherited>
-            <phase>validate</phase>
+            <phase>${weir.sources.phase}</phase>
             <goals>
               <goal>copy</goal>
             </goals>
@@ -706,22 +718,116 @@
 
   <profiles>
     <profile>
-      <!-- ./mvnw verify -Plong   runs only the tests tagged "long". The default build checks the sources' format. -->
+      <!-- ./mvnw compile -Pchecks   runs Error Prone and NullAway, and checks the format of the Java sources. -->
+      <id>checks</id>
+      <properties>
+        <weir.sources.phase>validate</weir.sources.phase>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- This compilation has its own output, because Maven would skip it for classes that an earlier build
+                     compiled without the checks. It runs first, so that other modules use the ordinary classes. -->
+                <id>error-prone</id>
+                <phase>process-resources</phase>
+                <goals>
+                  <goal>compile</goal>
+                </goals>
+                <configuration>
+                  <skipMain>${weir.errorprone.skip}</skipMain>
+                  <outputDirectory>${project.build.directory}/error-prone</outputDirectory>
+                  <fork>true</fork>
+                  <compilerArgs combine.self="override">
+                    <arg>${weir.lint}</arg>
+                    <arg>${weir.werror}</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                    <arg>-Xplugin:ErrorProne ${weir.errorprone}</arg>
+                    <!-- A short-lived compiler process finishes sooner without the optimizing JIT. -->
+                    <arg>-J-XX:TieredStopAtLevel=1</arg>
+                    <arg>-J-XX:+UseSerialGC</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                    <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
+                  </compilerArgs>
+                  <annotationProcessorPaths>
+                    <path>
+                      <groupId>com.google.errorprone</groupId>
+                      <artifactId>error_prone_core</artifactId>
+                      <version>${errorprone.version}</version>
+                    </path>
+                    <path>
+                      <groupId>com.uber.nullaway</groupId>
+                      <artifactId>nullaway</artifactId>
+                      <version>${nullaway.version}</version>
+                    </path>
+                  </annotationProcessorPaths>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- ./mvnw verify -Plong   runs only the tests tagged "long". -->
       <id>long</id>
       <properties>
         <weir.test.groups>long</weir.test.groups>
-        <weir.test.excludedGroups>manual</weir.test.excludedGroups>
-        <weir.sources.phase>none</weir.sources.phase>
+        <weir.test.excludedGroups>${weir.shards}</weir.test.excludedGroups>
       </properties>
     </profile>
     <profile>
-      <!-- ./mvnw verify -Pmanual   runs only the tests that need kcat or an otherwise idle machine. -->
-      <id>manual</id>
+      <!-- ./mvnw verify -Dshard=NAME   runs only the tests tagged NAME. ".ci/run shard NAME" installs their tools first. -->
+      <id>shard</id>
+      <activation>
+        <property>
+          <name>shard</name>
+        </property>
+      </activation>
       <properties>
-        <weir.test.groups>manual</weir.test.groups>
+        <weir.test.groups>${shard}</weir.test.groups>
         <weir.test.excludedGroups/>
-        <weir.sources.phase>none</weir.sources.phase>
       </properties>
+    </profile>
+    <profile>
+      <!-- ./mvnw verify -Pcoverage   writes a JaCoCo report to target/site/jacoco of each module. -->
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.14</version>
+            <configuration>
+              <includes>
+                <include>dev/weir/**</include>
+              </includes>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>prepare-agent</goal>
+                  <goal>report</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- Used by ./weir-dev test: generates sources and writes each module's test class path, but compiles nothing. -->

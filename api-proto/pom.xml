@@ -17,6 +17,7 @@
          needs. -->
     <maven.compiler.release>21</maven.compiler.release>
     <maven.compiler.testRelease>25</maven.compiler.testRelease>
+    <weir.errorprone.skip>true</weir.errorprone.skip>
   </properties>
 
   <dependencies>
@@ -62,8 +63,6 @@
         <configuration>
           <!-- All Java code in this module is generated from the .proto files. -->
           <compilerArgs combine.self="override"/>
-          <annotationProcessorPaths combine.self="override"/>
-          <proc>none</proc>
         </configuration>
       </plugin>
     </plugins>

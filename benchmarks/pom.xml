@@ -14,6 +14,7 @@
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <weir.errorprone.skip>true</weir.errorprone.skip>
   </properties>
 
   <dependencies>
@@ -35,7 +36,8 @@
         <configuration>
           <!-- The code that JMH generates does not pass the lint checks. -->
           <compilerArgs combine.self="override"/>
-          <annotationProcessorPaths combine.self="override">
+          <proc>full</proc>
+          <annotationProcessorPaths>
             <path>
               <groupId>org.openjdk.jmh</groupId>
               <artifactId>jmh-generator-annprocess</artifactId>

@@ -14,6 +14,7 @@
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <weir.test-jar.phase>package</weir.test-jar.phase>
   </properties>
 
   <dependencies>
@@ -117,13 +118,20 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.jetbrains.lincheck</groupId>
-      <artifactId>lincheck</artifactId>
+      <groupId>dev.weir</groupId>
+      <artifactId>log-engine</artifactId>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.weir</groupId>
-      <artifactId>log-engine</artifactId>
+      <artifactId>test-kit</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.weir</groupId>
+      <artifactId>broker-services</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
@@ -162,29 +170,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
-          <execution>
-            <!-- Released versions of Kafka's Java client. KafkaClientVersionsTest explains the selection. -->
-            <id>fetch-kafka-clients</id>
-            <phase>process-test-resources</phase>
-            <goals>
-              <goal>copy</goal>
-            </goals>
-            <configuration>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>org.apache.kafka</groupId>
-                  <artifactId>kafka-clients</artifactId>
-                  <version>2.1.1</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>org.apache.kafka</groupId>
-                  <artifactId>kafka-clients</artifactId>
-                  <version>3.7.2</version>
-                </artifactItem>
-              </artifactItems>
-              <outputDirectory>${project.build.directory}/kafka-clients</outputDirectory>
-            </configuration>
-          </execution>
           <execution>
             <id>copy-libraries</id>
             <phase>package</phase>

@@ -17,6 +17,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- The source directory contains target, so a second release build would put the source jar into itself. -->
     <maven.source.skip>true</maven.source.skip>
+    <weir.errorprone.skip>true</weir.errorprone.skip>
   </properties>
 
   <dependencies>
@@ -44,13 +45,6 @@
           <includes>
             <include>*.java</include>
           </includes>
-          <!-- Example code uses only the compiler's lint, not the project's stricter checks. -->
-          <compilerArgs combine.self="override">
-            <arg>${weir.lint}</arg>
-            <arg>-Werror</arg>
-          </compilerArgs>
-          <annotationProcessorPaths combine.self="override"/>
-          <proc>none</proc>
         </configuration>
       </plugin>
       <plugin>
