@@ -82,7 +82,7 @@
     <!-- Modules of generated code, examples or benchmarks set this to true. -->
     <weir.errorprone.skip>false</weir.errorprone.skip>
     <!-- JUnit tags select a test's tier; see "Test tiers" in CONTRIBUTING.md. .ci/run and TestTierTest read this list. -->
-    <weir.shards>chaos,disk-faults,network-faults,bank,transactions,clients,artifacts,upgrade</weir.shards>
+    <weir.shards>chaos,disk-faults,failure-detection,bank,transactions,clients,console,artifacts,upgrade</weir.shards>
     <weir.test.groups/>
     <weir.test.excludedGroups>long,${weir.shards}</weir.test.excludedGroups>
     <!-- The profiles "checks" and "format" set the phase in which the sources are checked or formatted. -->
@@ -889,34 +889,6 @@
         <weir.sources.phase>validate</weir.sources.phase>
         <weir.sources.mode>fix</weir.sources.mode>
       </properties>
-    </profile>
-    <profile>
-      <!-- Installs the dependencies of the non-Java examples if run as root, and otherwise reports what is missing. -->
-      <id>examples</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <inherited>false</inherited>
-            <executions>
-              <execution>
-                <id>set-up-examples</id>
-                <phase>validate</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>sh</executable>
-                  <arguments>
-                    <argument>examples/setup.sh</argument>
-                  </arguments>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
   </profiles>
 </project>

@@ -14,9 +14,6 @@
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <weir.it.groups>${weir.test.groups}</weir.it.groups>
-    <weir.it.parallel>true</weir.it.parallel>
-    <weir.it.excludedGroups>artifacts,faults,examples,console,differential,${weir.test.excludedGroups}</weir.it.excludedGroups>
   </properties>
 
   <dependencies>
@@ -76,6 +73,25 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-streams</artifactId>
+      <version>${kafka.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <!-- Checks the console's accessibility, such as contrast, labels and order. Only the script in this jar is used. -->
+      <groupId>com.deque.html.axe-core</groupId>
+      <artifactId>selenium</artifactId>
+      <version>4.11.0</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>dev.weir</groupId>
       <artifactId>test-kit</artifactId>
       <type>test-jar</type>
@@ -124,6 +140,12 @@
                   <artifactId>kafka-clients</artifactId>
                   <version>3.7.2</version>
                 </artifactItem>
+                <artifactItem>
+                  <!-- The last version that keeps one epoch for all its transactions, for TransactionalUpgradeIT. -->
+                  <groupId>org.apache.kafka</groupId>
+                  <artifactId>kafka-clients</artifactId>
+                  <version>3.9.1</version>
+                </artifactItem>
               </artifactItems>
               <outputDirectory>${project.build.directory}/kafka-clients</outputDirectory>
             </configuration>
@@ -142,150 +164,11 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <groups>${weir.it.groups}</groups>
-          <excludedGroups>${weir.it.excludedGroups}</excludedGroups>
           <systemPropertyVariables>
             <weir.it.repository>${session.localRepository.basedir}</weir.it.repository>
-            <junit.jupiter.execution.parallel.enabled>${weir.it.parallel}</junit.jupiter.execution.parallel.enabled>
           </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- Tests the release artifacts: the integration tests that are tagged "artifacts".
-           They need root and additional tools; see CONTRIBUTING.md. -->
-      <id>artifacts</id>
-      <properties>
-        <it.test>dev/weir/it/artifacts/*IT,ClientPackagingIT</it.test>
-        <weir.it.groups>artifacts</weir.it.groups>
-        <weir.it.excludedGroups/>
-        <weir.it.parallel>false</weir.it.parallel>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-failsafe-plugin</artifactId>
-            <configuration>
-              <systemPropertyVariables>
-                <weir.dist>${maven.multiModuleProjectDirectory}/packaging/target/dist</weir.dist>
-                <weir.repository>${weir.repository}</weir.repository>
-              </systemPropertyVariables>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- Tests that need root, network namespaces, loop mounts and a C compiler. They fail if these are
-           unavailable. -->
-      <id>faults</id>
-      <properties>
-        <weir.it.groups>faults</weir.it.groups>
-        <weir.it.excludedGroups/>
-        <!-- These tests measure pauses, and one of them starves the machine. -->
-        <weir.it.parallel>false</weir.it.parallel>
-      </properties>
-    </profile>
-    <profile>
-      <!-- Compares the responses of Weir and Apache Kafka to generated requests; see CONTRIBUTING.md. -->
-      <id>differential</id>
-      <properties>
-        <it.test>DifferentialIT</it.test>
-        <weir.it.groups>differential</weir.it.groups>
-        <weir.it.excludedGroups/>
-      </properties>
-    </profile>
-    <profile>
-      <!-- Tests the console in Chromium, which is installed if it is missing (requires Debian and root). -->
-      <id>console</id>
-      <properties>
-        <it.test>Console*IT</it.test>
-        <weir.it.groups>console</weir.it.groups>
-        <weir.it.excludedGroups/>
-      </properties>
-      <dependencies>
-        <dependency>
-          <!-- Checks accessibility, such as contrast, labels and order. Only the script in this jar is used. -->
-          <groupId>com.deque.html.axe-core</groupId>
-          <artifactId>selenium</artifactId>
-          <version>4.11.0</version>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-      </dependencies>
-    </profile>
-    <profile>
-      <!-- Tests third-party applications that need native code, kcat, Go, or Python with confluent_kafka. -->
-      <id>ecosystem</id>
-      <properties>
-        <it.test>EcosystemIT,StreamsBankIT,TransactionalUpgradeIT</it.test>
-      </properties>
-      <dependencies>
-        <dependency>
-          <groupId>org.apache.kafka</groupId>
-          <artifactId>kafka-streams</artifactId>
-          <version>${kafka.version}</version>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>build-helper-maven-plugin</artifactId>
-            <!-- 3.7 needs a newer Maven than 3.8.7. -->
-            <version>3.6.2</version>
-            <executions>
-              <execution>
-                <id>ecosystem</id>
-                <phase>generate-test-sources</phase>
-                <goals>
-                  <goal>add-test-source</goal>
-                </goals>
-                <configuration>
-                  <sources>
-                    <source>src/ecosystem/java</source>
-                  </sources>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <!-- The last version of Kafka's Java client that keeps one epoch for all its transactions. -->
-                <id>fetch-kafka-client</id>
-                <phase>process-test-resources</phase>
-                <goals>
-                  <goal>copy</goal>
-                </goals>
-                <configuration>
-                  <artifact>org.apache.kafka:kafka-clients:3.9.1</artifact>
-                  <stripVersion>true</stripVersion>
-                  <outputDirectory>${project.build.directory}/kafka-clients</outputDirectory>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- Tests the examples in every language; see the profile of the same name in the root pom. -->
-      <id>examples</id>
-      <properties>
-        <it.test>ExamplesIT,SameDecisionsIT,TransactionExamplesIT,ClientTransactionsIT#example*</it.test>
-        <weir.it.excludedGroups/>
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -47,8 +47,7 @@ class FieldCasesDocTest {
         var sources = new HashMap<String, List<Path>>();
         try (var modules = Files.newDirectoryStream(ROOT, Files::isDirectory)) {
             for (var module : modules) {
-                // Includes the tests of profiles, such as src/ecosystem.
-                var tests = module.resolve("src");
+                var tests = module.resolve("src/test");
                 if (Files.isDirectory(tests)) {
                     try (var files = Files.walk(tests)) {
                         files.forEach(

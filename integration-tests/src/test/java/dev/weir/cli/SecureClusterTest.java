@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.BrokerNode;
 import dev.weir.broker.TestCertificates;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.problem.core.HealthCode;
@@ -20,6 +22,7 @@ import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
 import dev.weir.client.tls.ReloadingTls;
 import dev.weir.client.tls.TlsMaterial;
+import dev.weir.testkit.Latency;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -44,11 +47,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -60,23 +60,25 @@ import javax.net.ssl.TrustManager;
 @Tag("long")
 class SecureClusterTest {
     @TempDir private static Path directory;
-    private static InitializedCluster cluster;
+    private static ClusterOperator operator;
+    private static TestCluster cluster;
 
     @BeforeAll
     static void start() {
-        cluster = new InitializedCluster(directory.resolve("cluster"), 4);
+        operator = ClusterOperator.initSecureCluster(directory.resolve("cluster"), 4);
+        cluster = operator.cluster();
+        var gateway = operator.address(1, Listener.CLIENT).toString();
         for (int id = 1; id <= 4; id++) {
-            cluster.addSetting(id, "log.scrub.interval.ms=1000");
-            cluster.addSetting(
-                    id, "kafka.advertised.address=" + cluster.address(1, Listener.CLIENT));
+            operator.set(id, "log.scrub.interval.ms", "1000");
+            operator.set(id, "kafka.advertised.address", gateway);
         }
         cluster.start(1, 2, 3, 4);
-        cluster.run("cluster config --config replica.balance.on.join.enable=false").succeeded();
+        operator.run("cluster config --config replica.balance.on.join.enable=false").succeeded();
     }
 
     @BeforeEach
     void awaitReady() {
-        cluster.awaitReady();
+        operator.awaitReady();
     }
 
     @AfterAll
@@ -87,32 +89,32 @@ class SecureClusterTest {
     @Test
     void clusterReplicatesReassignsChangesVotersAndFailsOver() {
         try (var writes = startWrites("operations", 1)) {
-            cluster.run("cluster reassign operations --partition 0 --to 4,3,2 --wait").succeeded();
-            cluster.run("cluster voters 2,3,4").succeeded();
+            operator.run("cluster reassign operations --partition 0 --to 4,3,2 --wait").succeeded();
+            operator.run("cluster voters 2,3,4").succeeded();
             int controller = controller();
 
-            cluster.run("acl grant failover --read before").succeeded();
+            operator.run("acl grant failover --read before").succeeded();
             cluster.stop(controller);
-            cluster.run("acl grant failover --read during").succeeded();
+            operator.run("acl grant failover --read during").succeeded();
             writes.awaitProgress();
-            cluster.run("topic create during-failover --replication-factor 2").succeeded();
+            operator.run("topic create during-failover --replication-factor 2").succeeded();
             cluster.start(controller);
-            cluster.awaitReady();
-            cluster.run("cluster voters 1,2,3").succeeded();
+            operator.awaitReady();
+            operator.run("cluster voters 1,2,3").succeeded();
 
-            assertThat(cluster.run("acl list failover").succeeded()).contains("before", "during");
+            assertThat(operator.run("acl list failover").succeeded()).contains("before", "during");
             writes.awaitProgress();
-            writes.assertStoredOnce(cluster.asAdmin());
+            writes.assertStoredOnce(operator.asAdmin());
         }
     }
 
     @Test
     void groupIsCoordinatedThroughEveryNode() {
-        cluster.run("topic create events --partitions 1").succeeded();
+        operator.run("topic create events --partitions 1").succeeded();
         for (int id = 1; id <= 4; id++) {
             var oneNode =
-                    cluster.asAdmin()
-                            .withBootstrapServers(cluster.address(id, Listener.CLIENT).toString())
+                    operator.asAdmin()
+                            .withBootstrapServers(operator.address(id, Listener.CLIENT).toString())
                             .withRouting(LeaderRouting.VIA_BOOTSTRAP);
             try (var client = WeirClient.connect(oneNode);
                     var producer = client.producer(ProducerConfig.DEFAULT);
@@ -130,22 +132,22 @@ class SecureClusterTest {
         }
     }
 
-    /// Node 4 forwards the calls, so that other nodes must authorize the user too. Manual, because
-    /// the partitions of `__transaction_state` slow down every later restart.
+    /// Node 4 forwards the calls, so that other nodes must authorize the user too. It is in a
+    /// shard, because the partitions of `__transaction_state` slow down every later restart.
     @Test
-    @Tag("manual")
+    @Tag("transactions")
     void transactionsCrossNodesAndNeedAnAclUnlessTheirIdIsGenerated() throws Exception {
         var password = Files.writeString(directory.resolve("teller.password"), "teller-secret");
         var trust = Files.createDirectories(directory.resolve("teller"));
         Files.copy(cluster.adminProfile().resolve("ca.crt"), trust.resolve("ca.crt"));
-        cluster.run("topic create transfers --partitions 4").succeeded();
-        cluster.run("topic create receipts --partitions 1").succeeded();
-        cluster.run("user create teller --password-file " + password).succeeded();
-        cluster.run("acl grant teller --write transfers --transactional-id teller-1").succeeded();
-        cluster.run("acl grant teller --read transfers --write receipts --group tellers")
+        operator.run("topic create transfers --partitions 4").succeeded();
+        operator.run("topic create receipts --partitions 1").succeeded();
+        operator.run("user create teller --password-file " + password).succeeded();
+        operator.run("acl grant teller --write transfers --transactional-id teller-1").succeeded();
+        operator.run("acl grant teller --read transfers --write receipts --group tellers")
                 .succeeded();
         var teller =
-                ConnectionConfig.of(cluster.address(4, Listener.CLIENT).toString())
+                ConnectionConfig.of(operator.address(4, Listener.CLIENT).toString())
                         .withTls(trust)
                         .withCredentials(Credentials.passwordFile("teller", password))
                         .withRouting(LeaderRouting.VIA_BOOTSTRAP);
@@ -153,10 +155,8 @@ class SecureClusterTest {
             var list =
                     "acl list teller --profile %s --bootstrap %s"
                             .formatted(
-                                    cluster.adminProfile(), cluster.address(id, Listener.CLIENT));
-            await(
-                    Duration.ofSeconds(30),
-                    () -> CliRunResult.of(list).succeeded().contains("tellers"));
+                                    cluster.adminProfile(), operator.address(id, Listener.CLIENT));
+            await().until(() -> CliRunResult.of(list).succeeded().contains("tellers"));
         }
 
         try (var client = WeirClient.connect(teller);
@@ -185,24 +185,24 @@ class SecureClusterTest {
                     1);
         }
 
-        try (var client = WeirClient.connect(cluster.asAdmin());
+        try (var client = WeirClient.connect(operator.asAdmin());
                 var auditor = client.consumer(ConsumerConfig.of("auditors", "receipts"))) {
             var receipts = new ArrayList<ConsumerRecord>();
-            await(
-                    Duration.ofSeconds(30),
-                    () ->
-                            receipts.addAll(auditor.poll(Duration.ofSeconds(1)))
-                                    && receipts.size() == 4);
+            await()
+                    .until(
+                            () ->
+                                    receipts.addAll(auditor.poll(Duration.ofSeconds(1)))
+                                            && receipts.size() == 4);
         }
     }
 
     @Test
     void corruptBatchIsRepairedFromAnotherReplica() throws Exception {
-        cluster.run("topic create repaired --partitions 1 --config segment.bytes=1048576")
+        operator.run("topic create repaired --partitions 1 --config segment.bytes=1048576")
                 .succeeded();
         Path segment;
         int node;
-        try (var client = WeirClient.connect(cluster.asAdmin());
+        try (var client = WeirClient.connect(operator.asAdmin());
                 var producer = client.producer(ProducerConfig.DEFAULT)) {
             var value = new byte[200_000];
             new Random(1).nextBytes(value);
@@ -222,7 +222,7 @@ class SecureClusterTest {
             file.write(original ^ 4);
         }
 
-        await(Duration.ofSeconds(30), () -> Files.readAllBytes(segment)[position] == original);
+        await().until(() -> Files.readAllBytes(segment)[position] == original);
     }
 
     @Test
@@ -237,7 +237,7 @@ class SecureClusterTest {
             }
 
             assertThat(closed).isEmpty();
-            writes.assertStoredOnce(cluster.asAdmin());
+            writes.assertStoredOnce(operator.asAdmin());
         }
     }
 
@@ -252,14 +252,12 @@ class SecureClusterTest {
                             .orElseThrow()
                             .getNotAfter();
             cluster.stop(1, 2, 3, 4);
-            await(
-                    Duration.ofSeconds(10),
-                    () -> expiry.toInstant().plusSeconds(1).isBefore(Instant.now()));
+            await().until(() -> expiry.toInstant().plusSeconds(1).isBefore(Instant.now()));
 
             renew("");
             cluster.start(1, 2, 3, 4);
 
-            writes.assertStoredOnce(cluster.asAdmin());
+            writes.assertStoredOnce(operator.asAdmin());
         }
     }
 
@@ -292,13 +290,13 @@ class SecureClusterTest {
             }
 
             restarted.join();
-            cluster.awaitReady();
-            writes.startGrpc(cluster.asAdmin());
+            operator.awaitReady();
+            writes.startGrpc(operator.asAdmin());
             writes.startKafka(
-                    cluster.address(1, Listener.CLIENT).toString(),
+                    operator.address(1, Listener.CLIENT).toString(),
                     Optional.of(cluster.adminProfile()));
             writes.awaitProgress();
-            writes.assertStoredOnce(cluster.asAdmin());
+            writes.assertStoredOnce(operator.asAdmin());
         }
     }
 
@@ -313,21 +311,21 @@ class SecureClusterTest {
 
         try (var foreign = BrokerNode.launch(config)) {
             CliRunResult.await(
-                    () -> cluster.run("cluster health"),
+                    () -> operator.run("cluster health"),
                     out ->
                             out.contains("TLS prevents connections to node 4")
                                     && out.contains(cause));
-            await(
-                    Duration.ofSeconds(30),
-                    () ->
-                            foreign.problems().current().stream()
-                                    .anyMatch(
-                                            problem ->
-                                                    problem.code() == HealthCode.PEER_TLS_FAILED));
+            await()
+                    .until(
+                            () ->
+                                    foreign.problems().current().stream()
+                                            .anyMatch(
+                                                    problem ->
+                                                            problem.code() == HealthCode.PEER_TLS_FAILED));
 
             // The right files repair the node without a restart.
             renew("");
-            cluster.awaitReady();
+            operator.awaitReady();
         }
         cluster.start(4);
     }
@@ -362,19 +360,21 @@ class SecureClusterTest {
         renew("");
 
         assertThat(storedSerial(1)).isNotEqualTo(oldSerial);
-        await(Duration.ofSeconds(10), SecureClusterTest::presentsStoredCertificates);
+        long startNs = System.nanoTime();
+        await().until(SecureClusterTest::presentsStoredCertificates);
+        Latency.reportSince("certificate reload", startNs);
         writes.awaitProgress();
         connections.removeAll(openConnections());
         return connections;
     }
 
     private static NumberedWrites startWrites(String topic, int producersPerProtocol) {
-        cluster.run("topic create " + topic + " --partitions 3").succeeded();
+        operator.run("topic create " + topic + " --partitions 3").succeeded();
         var writes = new NumberedWrites(topic);
         for (int i = 0; i < producersPerProtocol; i++) {
-            writes.startGrpc(cluster.asAdmin());
+            writes.startGrpc(operator.asAdmin());
             writes.startKafka(
-                    cluster.address(1, Listener.CLIENT).toString(),
+                    operator.address(1, Listener.CLIENT).toString(),
                     Optional.of(cluster.adminProfile()));
         }
         writes.awaitProgress();
@@ -383,7 +383,7 @@ class SecureClusterTest {
 
     private static int controller() {
         return Integer.parseInt(
-                cluster.run("cluster quorum").succeeded().replaceAll("(?s)leader (\\d).*", "$1"));
+                operator.run("cluster quorum").succeeded().replaceAll("(?s)leader (\\d).*", "$1"));
     }
 
     private static Map<Path, String> readTlsFiles() throws IOException {
@@ -407,18 +407,18 @@ class SecureClusterTest {
     }
 
     private static void awaitProblem(int id, HealthCode code, String text) throws Exception {
-        await(
-                Duration.ofSeconds(60),
-                () ->
-                        cluster.node(id).problems().current().stream()
-                                .anyMatch(
-                                        each ->
-                                                each.code() == code
-                                                        && each.message().contains(text)));
+        await()
+                .until(
+                        () ->
+                                cluster.node(id).problems().current().stream()
+                                        .anyMatch(
+                                                each ->
+                                                        each.code() == code
+                                                                && each.message().contains(text)));
     }
 
     private static void renew(String options) {
-        CliRunResult.of("cert renew --dir " + cluster.root() + options).succeeded();
+        CliRunResult.of("cert renew --dir " + operator.directory() + options).succeeded();
     }
 
     private static BigInteger storedSerial(int id) {
@@ -440,7 +440,7 @@ class SecureClusterTest {
                         new KeyManager[] {files.keyManager()},
                         new TrustManager[] {files.trustManager()},
                         null);
-                var address = cluster.address(id, listener);
+                var address = operator.address(id, listener);
                 try (var socket =
                         (SSLSocket)
                                 context.getSocketFactory()
@@ -461,7 +461,7 @@ class SecureClusterTest {
         var ports = new HashSet<String>();
         for (int id = 1; id <= 4; id++) {
             for (var listener : Listener.values()) {
-                ports.add("%04X".formatted(cluster.address(id, listener).port()));
+                ports.add("%04X".formatted(operator.address(id, listener).port()));
             }
         }
         var connections = new HashSet<String>();
@@ -474,15 +474,5 @@ class SecureClusterTest {
             }
         }
         return connections;
-    }
-
-    private static void await(Duration timeout, Callable<Boolean> condition) throws Exception {
-        long deadlineNs = System.nanoTime() + timeout.toNanos();
-        while (!condition.call()) {
-            assertThat(System.nanoTime() - deadlineNs)
-                    .as("the time beyond %s", timeout)
-                    .isNegative();
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
-        }
     }
 }

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -31,7 +32,8 @@ import java.util.stream.IntStream;
 /// Sends the same generated request sequences to Apache Kafka and to Weir, and fails on every
 /// difference between the responses that [AllowedDifference] does not list. `CONTRIBUTING.md`
 /// describes the system properties.
-@Tag("differential")
+@Tag("upgrade")
+@Isolated("keeps two cores busy")
 class DifferentialIT {
 
     private static final String PROPERTY = "differential.";

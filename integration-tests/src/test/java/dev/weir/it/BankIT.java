@@ -6,13 +6,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /// Tests exactly-once processing under `kill -9` of nodes and workers. Each test takes about six
-/// minutes. `StreamsBankIT` runs the same test with Kafka Streams.
-@Tag("manual")
+/// minutes. [StreamsBankIT] runs the same test with Kafka Streams.
+@Tag("bank")
+@Execution(ExecutionMode.CONCURRENT)
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class BankIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Injects random faults into a [ChaosHarness]. CONTRIBUTING.md describes the properties and the
 /// output.
-@Tag("faults")
+@Tag("chaos")
 @Timeout(value = 24, unit = TimeUnit.HOURS)
 class ChaosIT {
 

@@ -7,9 +7,11 @@ import dev.weir.client.ConnectionConfig;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -21,6 +23,8 @@ import java.util.List;
 /// Builds the example of `docs/guides/clients.md` as a shaded jar, also with the library versions
 /// of older BOMs, and builds the stubs project of `docs/reference/protocol.md`.
 @Tag("artifacts")
+@Order(1)
+@ResourceLock("local Maven repository")
 class ClientPackagingIT {
 
     private static final String SHADE_PLUGIN =

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+import static dev.weir.testkit.Await.repeatUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,6 +18,7 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.Transaction;
 import dev.weir.client.TransactionConfig;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.Await;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -62,7 +65,7 @@ class ClientTransactionsIT {
     }
 
     @Test
-    @Tag("manual")
+    @Tag("transactions")
     void runAndTransformAreExactlyOnceWhileNodesFailAndMembersChange() {
         // Given an application that writes each number to every partition, and a group that copies
         cluster.createTopic(client, "numbers", PARTITIONS);
@@ -88,12 +91,12 @@ class ClientTransactionsIT {
             }
             isStopped.set(true);
             writer.join();
-            AwaitCondition.until(
-                    "all numbers are copied",
-                    () ->
-                            IntStream.range(0, PARTITIONS)
-                                    .allMatch(
-                                            each -> read("copies", each).size() >= written.get()));
+            awaitCluster("all numbers are copied")
+                    .until(
+                            () ->
+                                    IntStream.range(0, PARTITIONS)
+                                            .allMatch(
+                                                    each -> read("copies", each).size() >= written.get()));
         } finally {
             isStopped.set(true);
         }
@@ -158,7 +161,7 @@ class ClientTransactionsIT {
     }
 
     @Test
-    @Tag("examples")
+    @Tag("transactions")
     void exampleTransfersAndBills() throws Exception {
         cluster.createTopic(client, "accounts", 1);
         cluster.createTopic(client, "invoices", 1);
@@ -167,7 +170,7 @@ class ClientTransactionsIT {
         var transfer = startExample("transfer", "accounts", "alice", "bob", "5");
         try {
             assertThat(transfer.inputReader().lines()).containsExactly("committed");
-            AwaitCondition.until("two invoices", () -> read("invoices", 0).size() >= 2);
+            awaitCluster("two invoices").until(() -> read("invoices", 0).size() >= 2);
         } finally {
             transfer.destroyForcibly().waitFor();
             bill.destroyForcibly().waitFor();
@@ -254,8 +257,8 @@ class ClientTransactionsIT {
 
     private static void awaitMore(AtomicInteger counter, CompletableFuture<Void> writer) {
         int target = counter.get() + 20;
-        AwaitCondition.until(
-                "further transactions", () -> writer.isDone() || counter.get() >= target);
+        awaitCluster("further transactions")
+                .until(() -> writer.isDone() || counter.get() >= target);
         assertThat(writer).isNotDone();
     }
 
@@ -273,13 +276,15 @@ class ClientTransactionsIT {
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             long endOffset = reader.endOffsets(List.of(partition)).get(partition);
             reader.assign(partition, StartPosition.at(0));
-            long deadlineNs = System.nanoTime() + AwaitCondition.DEFAULT_TIMEOUT.toNanos();
-            while (reader.position(partition).orElse(0) < endOffset) {
-                assertThat(System.nanoTime() - deadlineNs).as("reading %s", partition).isNegative();
-                for (var record : reader.poll(Duration.ofMillis(20))) {
-                    values.add(Serde.STRING.deserialize(record.record().valueBytes()));
-                }
-            }
+            repeatUntil(
+                    "the end of " + partition,
+                    Await.TIMEOUT,
+                    () -> reader.position(partition).orElse(0) >= endOffset,
+                    () -> {
+                        for (var record : reader.poll(Duration.ofMillis(20))) {
+                            values.add(Serde.STRING.deserialize(record.record().valueBytes()));
+                        }
+                    });
         }
         return values;
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.NewTopic;
@@ -114,9 +115,8 @@ class ConsoleActionsIT {
         page.click("Re-send");
         page.enter("dialog input", "missing");
         page.click("Send 100 records");
-        AwaitCondition.until(
-                "the target is reported as unknown",
-                () -> page.text("dialog [role=alert]").contains("missing"));
+        awaitCluster("the target is reported as unknown")
+                .until(() -> page.text("dialog [role=alert]").contains("missing"));
         page.enter("dialog input", "retries");
         page.awaitText("weir topic resend dead-letters retries --filter timeout");
         page.assertAccessible("resend");
@@ -147,9 +147,8 @@ class ConsoleActionsIT {
         page.click("Re-send");
         page.enter("dialog input", "some");
         page.click("Send 16,000 records");
-        AwaitCondition.until(
-                "progress is shown",
-                () -> page.text("dialog").matches("(?s).*Sent [1-9].* so far.*"));
+        awaitCluster("progress is shown")
+                .until(() -> page.text("dialog").matches("(?s).*Sent [1-9].* so far.*"));
         page.assertAccessible("resend-running");
         page.click("Stop");
         page.browser().run("releaseRequests()");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ProducerRecord;
@@ -93,14 +94,14 @@ class ConsoleOfflinePartitionIT {
         page.awaitText("are excluded");
         page.assertAccessible("offline-reset");
         page.click("Replay 1 record");
-        AwaitCondition.until(
-                "the offset is reset",
-                () ->
-                        client.admin().describeGroup("readers").partitions().stream()
-                                .anyMatch(
-                                        each ->
-                                                each.partition().equals(first)
-                                                        && each.committedOffset().orElse(-1) == 0));
+        awaitCluster("the offset is reset")
+                .until(
+                        () ->
+                                client.admin().describeGroup("readers").partitions().stream()
+                                        .anyMatch(
+                                                each ->
+                                                        each.partition().equals(first)
+                                                                && each.committedOffset().orElse(-1) == 0));
 
         page.show("topic?name=single&tab=records");
         page.click("Delete…");

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import org.awaitility.core.ConditionTimeoutException;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -57,10 +60,9 @@ record ConsolePage(HeadlessBrowser browser) {
 
     void awaitText(String text) {
         try {
-            AwaitCondition.until(
-                    "the page shows: " + text,
-                    () -> isTrue("document.body.innerText.includes(arguments[0])", text));
-        } catch (AssertionError e) {
+            awaitCluster("the page shows: " + text)
+                    .until(() -> isTrue("document.body.innerText.includes(arguments[0])", text));
+        } catch (ConditionTimeoutException e) {
             throw new AssertionError("missing: " + text + "\n" + text("body") + browser.log(), e);
         }
     }
@@ -76,16 +78,14 @@ record ConsolePage(HeadlessBrowser browser) {
                 found?.click();
                 return String(!!found);
                 """;
-        AwaitCondition.until(
-                "a button or link starts with " + text,
-                () -> Boolean.parseBoolean(browser.run(script, text)));
+        awaitCluster("a button or link starts with " + text)
+                .until(() -> Boolean.parseBoolean(browser.run(script, text)));
     }
 
     /// Sets the value of an input or a select, as soon as there is one.
     void enter(String selector, String value) {
-        AwaitCondition.until(
-                "an element matches " + selector,
-                () -> isTrue("document.querySelector(arguments[0])", selector));
+        awaitCluster("an element matches " + selector)
+                .until(() -> isTrue("document.querySelector(arguments[0])", selector));
         browser.run(
                 """
                 const field = document.querySelector(arguments[0]);
@@ -124,7 +124,7 @@ record ConsolePage(HeadlessBrowser browser) {
     }
 
     String download() {
-        AwaitCondition.until("a file is saved", () -> isTrue("window.downloaded"));
+        awaitCluster("a file is saved").until(() -> isTrue("window.downloaded"));
         return browser.runAsync("downloaded.text().then(arguments[0])");
     }
 
@@ -157,7 +157,7 @@ record ConsolePage(HeadlessBrowser browser) {
 
     private static String axe() {
         try (var in = ConsolePage.class.getResourceAsStream("/axe.min.js")) {
-            assertThat(in).as("axe-core, which the Maven profile `console` provides").isNotNull();
+            assertThat(in).as("axe-core on the class path").isNotNull();
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

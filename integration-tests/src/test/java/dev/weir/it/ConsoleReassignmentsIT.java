@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ProducerRecord;
@@ -99,8 +100,8 @@ class ConsoleReassignmentsIT {
         page.show("topic?name=orders");
         page.click("Replication factor");
         page.enter("dialog input", "4");
-        AwaitCondition.until(
-                "too many replicas are refused", () -> !page.text("dialog [role=alert]").isEmpty());
+        awaitCluster("too many replicas are refused")
+                .until(() -> !page.text("dialog [role=alert]").isEmpty());
         assertThat(page.isTrue("document.querySelector('dialog .primary').disabled")).isTrue();
 
         page.enter("dialog input", "3");
@@ -152,7 +153,7 @@ class ConsoleReassignmentsIT {
         page.awaitText("blocked, waiting for");
         console.cluster().node(3).start();
         console.cluster().node(3).awaitReady();
-        AwaitCondition.until("nothing is blocked", () -> !page.text("main").contains("blocked"));
+        awaitCluster("nothing is blocked").until(() -> !page.text("main").contains("blocked"));
 
         page.click("Cancel…");
         page.awaitText("Cancel the reassignment of orders-");
@@ -184,15 +185,14 @@ class ConsoleReassignmentsIT {
         page.awaitText("Reassigns 1 partition");
         assertCommandIsValid();
         page.click("Reassign partition 1");
-        AwaitCondition.until(
-                "the partition is reassigned",
-                () -> replicas().get(1).equals(List.of(other, original)));
+        awaitCluster("the partition is reassigned")
+                .until(() -> replicas().get(1).equals(List.of(other, original)));
 
         page.awaitText("No partition is being reassigned");
         page.click("Elect preferred leaders");
         page.click("Elect leaders");
-        AwaitCondition.until(
-                "the result is shown", () -> !page.text("dialog [role=status]").isEmpty());
+        awaitCluster("the result is shown")
+                .until(() -> !page.text("dialog [role=status]").isEmpty());
         assertThat(console.cluster().leader(console.client(), "orders", 1)).isEqualTo(other);
     }
 
@@ -205,15 +205,14 @@ class ConsoleReassignmentsIT {
         page.click("Cancel decommission…");
         page.awaitText("Cancel the decommission of node 3?");
         page.click("Cancel decommission");
-        AwaitCondition.until("node 3 is active", () -> !page.text("main").contains("decommission"));
+        awaitCluster("node 3 is active").until(() -> !page.text("main").contains("decommission"));
 
         page.click("Balance");
         page.awaitText("Reassigns ");
         assertCommandIsValid();
         page.click("Start balancing");
-        AwaitCondition.until(
-                "node 3 has replicas",
-                () -> replicas().stream().anyMatch(each -> each.contains(3)));
+        awaitCluster("node 3 has replicas")
+                .until(() -> replicas().stream().anyMatch(each -> each.contains(3)));
         page.awaitText("No partition is being reassigned");
     }
 
@@ -240,8 +239,8 @@ class ConsoleReassignmentsIT {
 
     private static void startDecommissionOfNode3() {
         page.click("Decommission a node");
-        AwaitCondition.until(
-                "the nodes are listed", () -> page.text("dialog select").contains("3 at"));
+        awaitCluster("the nodes are listed")
+                .until(() -> page.text("dialog select").contains("3 at"));
         page.enter("dialog select", "3");
         page.awaitText("Reassigns ");
         assertCommandIsValid();

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.tls.ReloadingTls;
+import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -53,7 +55,7 @@ class ConsoleSecurityIT {
                         "--valid-for",
                         "20d")
                 .assertSucceeded();
-        int port = ProcessCluster.freePort();
+        int port = FreePorts.next();
         base = "https://127.0.0.1:" + port + "/";
         var lines =
                 "console.address=127.0.0.1:" + port + "\ntls.dir=" + files.resolve("node-1/tls");
@@ -141,7 +143,7 @@ class ConsoleSecurityIT {
 
     private static void signIn(String user) {
         submit(user, PASSWORD);
-        AwaitCondition.until(user + " is signed in", () -> page.text(USER_NAME).equals(user));
+        awaitCluster(user + " is signed in").until(() -> page.text(USER_NAME).equals(user));
     }
 
     private static void assertAccessibleInAllLayouts(String name) {
@@ -230,8 +232,8 @@ class ConsoleSecurityIT {
         assertAccessibleInAllLayouts("limited-overview");
         page.show("topic?name=orders");
         page.awaitText("require DESCRIBE_CONFIGS");
-        AwaitCondition.until(
-                "the records are counted", () -> page.text("main tbody td:last-child").equals("1"));
+        awaitCluster("the records are counted")
+                .until(() -> page.text("main tbody td:last-child").equals("1"));
         page.assertAccessible("limited-topic");
         page.show("topic?name=payments&tab=records");
         page.awaitText("not authorized to READ topic \"payments\"");

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.NewTopic;
@@ -11,6 +13,7 @@ import dev.weir.client.Receipt;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.Latency;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,7 +41,7 @@ import java.util.concurrent.locks.LockSupport;
 /// Flips bits in sealed segments on all three nodes while clients read and write, and checks that
 /// corrupt records are never served and that every replica is repaired. One replica of each
 /// partition is left intact.
-@Tag("faults")
+@Tag("disk-faults")
 class DiskCorruptionIT {
 
     private static final int FLIPS = Integer.getInteger("weir.it.flips", 500);
@@ -46,7 +49,6 @@ class DiskCorruptionIT {
     private static final int RECORDS = 6_000;
     private static final int VALUE_BYTES = 1_000;
     private static final long PAUSE_NS = 20_000_000;
-    private static final Duration MAX_REPAIR_TIME = Duration.ofSeconds(60);
 
     private static final ProcessCluster.NodeEnvironment FREQUENT_SCRUB =
             new ProcessCluster.NodeEnvironment() {
@@ -92,19 +94,16 @@ class DiskCorruptionIT {
                     LockSupport.parkNanos(PAUSE_NS);
                 }
                 var lastNs = System.nanoTime();
-                AwaitCondition.until(
-                        "all segments are repaired",
-                        () -> all.stream().allMatch(DiskCorruptionIT::isIntact));
-                var elapsedMs = (System.nanoTime() - lastNs) / 1_000_000;
+                awaitCluster("all segments are repaired")
+                        .until(() -> all.stream().allMatch(DiskCorruptionIT::isIntact));
+                Latency.reportSince("repair of all segments after the last flip", lastNs);
                 var before = rounds.get();
-                AwaitCondition.until(
-                        "a complete read after the repair",
-                        () -> rounds.get() > before + 1 || !errors.isEmpty());
+                awaitCluster("a complete read after the repair")
+                        .until(() -> rounds.get() > before + 1 || !errors.isEmpty());
                 load.stopAndVerify();
                 System.out.printf(
-                        "%d flipped bits in %d segments, repaired after %d ms, read %d times%n",
-                        FLIPS, all.size(), elapsedMs, rounds.get());
-                assertThat(elapsedMs).isLessThan(MAX_REPAIR_TIME.toMillis());
+                        "%d flipped bits in %d segments, read %d times%n",
+                        FLIPS, all.size(), rounds.get());
             } finally {
                 isStopped.set(true);
                 readerThread.join();

@@ -46,12 +46,7 @@ final class DiskFaultInjector implements ProcessCluster.NodeEnvironment {
     static DiskFaultInjector compile(Path directory, int nodes) {
         var source = Path.of("src/test/resources/faulty_disk.c").toAbsolutePath().toString();
         var library = directory.resolve("faulty_disk.so");
-        try {
-            ShellCommand.run(
-                    "cc", "-shared", "-fPIC", "-O1", "-o", library.toString(), source, "-ldl");
-        } catch (UncheckedIOException e) {
-            throw new AssertionError("these tests need a C compiler as cc in PATH", e);
-        }
+        ShellCommand.run("cc", "-shared", "-fPIC", "-O1", "-o", library.toString(), source, "-ldl");
         var disks = new DiskFaultInjector(library);
         for (var node = 1; node <= nodes; node++) {
             disks.addControl(node, directory.resolve("fault-" + node));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -14,6 +16,7 @@ import dev.weir.client.WeirClient;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -40,7 +43,8 @@ import java.util.stream.Stream;
 /// Node 1 loses everything that it wrote while node 3 was down, as it would on a disk that ignores
 /// flushes. Nodes 1 and 3 then form a majority and start a second history, and node 2 returns with
 /// the first.
-@Tag("faults")
+@Tag("disk-faults")
+@Order(1)
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class DivergedMetadataIT {
 
@@ -66,7 +70,7 @@ class DivergedMetadataIT {
             copy(first.dataDir(), flushed);
             first.resume();
             produce(client, "old", LOST);
-            AwaitCondition.until("topic 'new' is created", () -> tryCreateTopic("new"));
+            awaitCluster("topic 'new' is created").until(() -> tryCreateTopic("new"));
             produce(client, "new", LOST);
         }
         first.kill();
@@ -80,11 +84,10 @@ class DivergedMetadataIT {
         var files = logFiles(cluster.node(2));
         cluster.node(2).start();
 
-        AwaitCondition.until(
-                "health reports the divergence", () -> health().contains("have diverged"));
-        AwaitCondition.until(
-                "node 2 logs the differences",
-                () -> cluster.node(2).logText().contains("Topics only on node 2: new"));
+        awaitCluster("health reports the divergence")
+                .until(() -> health().contains("have diverged"));
+        awaitCluster("node 2 logs the differences")
+                .until(() -> cluster.node(2).logText().contains("Topics only on node 2: new"));
         assertThat(health()).contains("unhealthy", "METADATA_DIVERGED");
         assertThat(cluster.run("cluster", "health").exitCode()).isNotZero();
         assertThat(cluster.node(2).isAlive()).isTrue();
@@ -111,8 +114,7 @@ class DivergedMetadataIT {
             assertThat(read(client, "old", 200)).isEqualTo(concat(BEFORE, LOST));
             assertThat(read(client, "new", 100)).isEqualTo(LOST);
         }
-        AwaitCondition.until(
-                "the divergence is resolved", () -> !health().contains("have diverged"));
+        awaitCluster("the divergence is resolved").until(() -> !health().contains("have diverged"));
     }
 
     @Test
@@ -123,8 +125,8 @@ class DivergedMetadataIT {
         discard(2).assertSucceeded();
         start(2);
 
-        AwaitCondition.until(
-                "health is green", () -> cluster.run("cluster", "health").exitCode() == 0);
+        awaitCluster("health is green")
+                .until(() -> cluster.run("cluster", "health").exitCode() == 0);
         cluster.node(1).kill();
         try (var client = cluster.connect()) {
             assertThat(read(client, "old", 200)).isEqualTo(concat(BEFORE, AFTER));
@@ -139,8 +141,8 @@ class DivergedMetadataIT {
         var name = discardedName(data);
         cluster.nodes().forEach(ClusterNodeProcess::start);
 
-        AwaitCondition.until(
-                "health reports the cause", () -> health().contains("no voter has a metadata"));
+        awaitCluster("health reports the cause")
+                .until(() -> health().contains("no voter has a metadata"));
 
         cluster.node(2).kill();
         discard(2).assertSucceeded();
@@ -241,14 +243,14 @@ class DivergedMetadataIT {
         var values = new ArrayList<String>();
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             reader.assign(new TopicPartition(topic, 0), StartPosition.EARLIEST);
-            AwaitCondition.until(
-                    count + " records",
-                    () -> {
-                        for (var fetched : reader.poll(Duration.ofMillis(200))) {
-                            values.add(UTF_8.decode(fetched.record().value()).toString());
-                        }
-                        return values.size() >= count;
-                    });
+            awaitCluster(count + " records")
+                    .until(
+                            () -> {
+                                for (var fetched : reader.poll(Duration.ofMillis(200))) {
+                                    values.add(UTF_8.decode(fetched.record().value()).toString());
+                                }
+                                return values.size() >= count;
+                            });
         }
         return values;
     }

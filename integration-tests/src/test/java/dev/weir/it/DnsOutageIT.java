@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,7 +20,8 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /// Tests that voters that address each other by host name can elect a controller while DNS is down.
 /// Each node runs in a mount namespace with the test's hosts file and `resolv.conf`.
-@Tag("faults")
+@Tag("failure-detection")
+@Order(1)
 class DnsOutageIT {
 
     private static final String LOCAL_HOSTS = "127.0.0.1 localhost\n";
@@ -43,10 +47,9 @@ class DnsOutageIT {
             cluster.createTopic(client, "t", 3);
 
             Files.writeString(hosts, LOCAL_HOSTS);
-            AwaitCondition.until(
-                    "every node fails to resolve every name",
-                    Duration.ofMinutes(2),
-                    () -> cluster.nodes().stream().allMatch(DnsOutageIT::hasLoggedOutage));
+            awaitCluster("every node fails to resolve every name")
+                    .atMost(Duration.ofMinutes(2))
+                    .until(() -> cluster.nodes().stream().allMatch(DnsOutageIT::hasLoggedOutage));
             cluster.node(cluster.controller(client)).kill();
 
             cluster.awaitServing(client);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -8,6 +10,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -21,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 final class ExampleProcess implements AutoCloseable {
 
     private static final int EXIT_TIMEOUT_SECONDS = 180;
+    private static final Path NODE_MODULES = Path.of("../examples/node/node_modules");
 
     /// The language of an example, with the command that runs it.
     enum Language {
@@ -62,6 +66,10 @@ final class ExampleProcess implements AutoCloseable {
     private static ExampleProcess start(
             List<String> application, String profile, String... arguments) {
         var command = new ArrayList<>(application);
+        command.set(0, TestTools.find(command.getFirst()));
+        if (command.get(1).endsWith(".js") && !Files.isDirectory(NODE_MODULES)) {
+            throw TestTools.missing(NODE_MODULES.toString());
+        }
         command.addAll(List.of(arguments));
         var builder = new ProcessBuilder(command).redirectError(Redirect.INHERIT);
         builder.environment().put("WEIR_PROFILE", profile);
@@ -105,8 +113,8 @@ final class ExampleProcess implements AutoCloseable {
 
     /// Waits until the process has printed at least this many distinct lines.
     void awaitPrinted(int lines) {
-        AwaitCondition.until(
-                "the example prints " + lines + " lines", () -> printed().size() >= lines);
+        awaitCluster("the example prints " + lines + " lines")
+                .until(() -> printed().size() >= lines);
     }
 
     /// Sends SIGKILL and waits for the process to exit.

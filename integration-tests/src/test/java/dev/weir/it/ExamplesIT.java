@@ -6,6 +6,7 @@ import static dev.weir.api.v1.AclOperation.ACL_OPERATION_WRITE;
 import static dev.weir.api.v1.AclResourceType.ACL_RESOURCE_TYPE_GROUP;
 import static dev.weir.api.v1.AclResourceType.ACL_RESOURCE_TYPE_TOPIC;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.AclBinding;
@@ -56,7 +57,7 @@ class ExamplesIT {
         assertSurvivesLeaderAndCoordinatorFailure(Language.JAVA);
     }
 
-    @Tag("examples")
+    @Tag("clients")
     @ParameterizedTest
     @EnumSource(names = "JAVA", mode = EnumSource.Mode.EXCLUDE)
     void otherExamplesSurviveLeaderAndCoordinatorFailure(Language language) {
@@ -101,7 +102,7 @@ class ExamplesIT {
         assertHandlesRecordsOfAnySize(Language.JAVA);
     }
 
-    @Tag("examples")
+    @Tag("clients")
     @ParameterizedTest
     @EnumSource(names = "JAVA", mode = EnumSource.Mode.EXCLUDE)
     void otherExamplesHandleRecordsOfAnySize(Language language) {
@@ -140,7 +141,7 @@ class ExamplesIT {
         assertConnectsWithProfile(Language.JAVA);
     }
 
-    @Tag("examples")
+    @Tag("clients")
     @ParameterizedTest
     @EnumSource(names = "JAVA", mode = EnumSource.Mode.EXCLUDE)
     void otherExamplesConnectWithProfile(Language language) {
@@ -220,7 +221,7 @@ class ExamplesIT {
                 .toList();
     }
 
-    @Tag("examples")
+    @Tag("clients")
     @Test
     void pythonExampleUsesOnlyReachableNodeDuringLeaderFailure() {
         try (var network = NamespaceNetwork.create(3);
@@ -287,22 +288,22 @@ class ExamplesIT {
     }
 
     private static void awaitCommitted(ProcessCluster cluster) {
-        AwaitCondition.until(
-                "all offsets are committed",
-                () -> {
-                    try {
-                        return describeGroup(cluster).getPartitionsList().stream()
-                                .allMatch(
-                                        each ->
-                                                each.hasLag()
-                                                        ? each.getLag() == 0
-                                                        : each.hasHighWatermark()
-                                                                && each.getHighWatermark() == 0);
-                    } catch (StatusRuntimeException e) {
-                        // The group coordinator may be moving to another node.
-                        return false;
-                    }
-                });
+        awaitCluster("all offsets are committed")
+                .until(
+                        () -> {
+                            try {
+                                return describeGroup(cluster).getPartitionsList().stream()
+                                        .allMatch(
+                                                each ->
+                                                        each.hasLag()
+                                                                ? each.getLag() == 0
+                                                                : each.hasHighWatermark()
+                                                                        && each.getHighWatermark() == 0);
+                            } catch (StatusRuntimeException e) {
+                                // The group coordinator may be moving to another node.
+                                return false;
+                            }
+                        });
     }
 
     private static DescribeGroupResponse describeGroup(ProcessCluster cluster) {

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Runs fixed sequences of faults in a [ChaosHarness]. Most of them have caused failures in other
 /// systems.
-@Tag("faults")
+@Tag("chaos")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class FaultSequencesIT {
 

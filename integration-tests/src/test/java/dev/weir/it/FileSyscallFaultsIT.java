@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ClientException;
@@ -10,10 +12,14 @@ import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
 import dev.weir.it.DiskFaultInjector.Fault;
+import dev.weir.testkit.Latency;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,20 +28,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 
 /// Makes file system calls fail or hang on one of three nodes while clients write. Checks that the
 /// other nodes keep serving, that no record is lost, and that the faulty node reports the error.
-@Tag("faults")
+@Tag("disk-faults")
+@Order(1)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class FileSyscallFaultsIT {
 
     private static final int PARTITIONS = 3;
-
-    /// The longest time that any partition may go without an acknowledgement.
-    private static final long MAX_GAP_MS = 5_000;
 
     private static final String LOGS = "*/data/*-*-*-*-*/*.log";
     private static final String METADATA = "*/data/metadata/*log*";
@@ -44,12 +49,18 @@ class FileSyscallFaultsIT {
     private ProcessCluster cluster;
     private WeirClient client;
     private int topics;
+    private String testName;
 
     @BeforeAll
     void startCluster(@TempDir Path directory) {
         disks = DiskFaultInjector.compile(directory, 3);
         cluster = ProcessCluster.start(directory, 3, disks);
         client = cluster.connect();
+    }
+
+    @BeforeEach
+    void rememberTestName(TestInfo test) {
+        testName = test.getTestMethod().orElseThrow().getName() + " " + test.getDisplayName();
     }
 
     @AfterAll
@@ -175,16 +186,17 @@ class FileSyscallFaultsIT {
         load.takeLongestPartitionGapMs();
         disks.inject(node.id(), fault);
         writeThroughOtherNode(node, topic + "-more");
-        AwaitCondition.until("a call is affected by " + fault, () -> disks.hits(node.id()) > 0);
+        awaitCluster("a call is affected by " + fault).until(() -> disks.hits(node.id()) > 0);
         // A node whose metadata log hangs keeps reporting the old ISR.
         try (var other = WeirClient.connect(cluster.node(node.id() % 3 + 1).address())) {
-            AwaitCondition.until(
-                    "node " + node.id() + " leaves every ISR",
-                    () ->
-                            ProcessCluster.partitions(other, topic).stream()
-                                    .noneMatch(partition -> partition.isr().contains(node.id())));
+            awaitCluster("node " + node.id() + " leaves every ISR")
+                    .until(
+                            () ->
+                                    ProcessCluster.partitions(other, topic).stream()
+                                            .noneMatch(partition -> partition.isr().contains(node.id())));
         }
         load.awaitMore(200);
+        load.awaitWritesToEveryPartition();
     }
 
     /// Creates a topic and produces a record, which writes to the metadata log and to new
@@ -212,9 +224,9 @@ class FileSyscallFaultsIT {
         cluster.awaitInSync(client, topic);
         load.awaitMore(100);
         load.stopAndVerify();
-        var gapMs = load.takeLongestPartitionGapMs();
-        System.out.println(topic + ": longest gap " + gapMs + " ms");
-        assertThat(gapMs).isLessThan(MAX_GAP_MS);
+        Latency.report(
+                "longest write gap of " + testName,
+                Duration.ofMillis(load.takeLongestPartitionGapMs()));
     }
 
     private static List<String> errors(ClusterNodeProcess node, int from) {

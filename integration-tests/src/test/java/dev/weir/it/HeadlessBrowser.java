@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+
+import dev.weir.testkit.FreePorts;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,8 +28,6 @@ import java.util.concurrent.TimeUnit;
 /// are implemented here to avoid a library with many dependencies. Not thread-safe.
 final class HeadlessBrowser implements AutoCloseable {
 
-    private static final Path DRIVER = Path.of("/usr/bin/chromedriver");
-
     private final HttpClient http = HttpClient.newHttpClient();
     private final Process driver;
     private final String session;
@@ -39,6 +41,8 @@ final class HeadlessBrowser implements AutoCloseable {
                         "--no-sandbox",
                         "--disable-dev-shm-usage",
                         "--disable-gpu",
+                        "--disable-background-networking",
+                        "--disable-component-update",
                         "--no-proxy-server",
                         "--host-resolver-rules=MAP *.example 127.0.0.1")
                 .forEach(arguments::add);
@@ -64,19 +68,16 @@ final class HeadlessBrowser implements AutoCloseable {
         resize(1280, 800);
     }
 
-    /// Starts a browser. Installs Debian's Chromium packages first if they are missing.
+    /// Starts `chromedriver` and a browser.
     static HeadlessBrowser start() {
-        if (!Files.exists(DRIVER)) {
-            ShellCommand.run("apt-get", "install", "-y", "chromium", "chromium-driver");
-        }
-        int port = ProcessCluster.freePort();
+        int port = FreePorts.next();
         try {
             var driver =
-                    new ProcessBuilder(DRIVER.toString(), "--port=" + port)
+                    new ProcessBuilder(TestTools.find("chromedriver"), "--port=" + port)
                             .redirectErrorStream(true)
                             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                             .start();
-            AwaitCondition.until("chromedriver responds", () -> isDriverReady(port));
+            awaitCluster("chromedriver responds").until(() -> isDriverReady(port));
             return new HeadlessBrowser(driver, port);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 /// The commands run in separate mount and network namespaces. Changes to `/etc`, `/usr/local` and
 /// `/var` go to an in-memory overlay, the loopback interface has the page's first address, and
 /// transparent huge pages appear to be disabled.
-@Tag("faults")
+@Tag("artifacts")
 class InstallationIT {
 
     private static final Path PAGE = Path.of("../docs/guides/operations.md");

@@ -9,6 +9,10 @@ import java.nio.file.Path;
 /// A loop-mounted ext4 file system that serves as a node's disk and can be failed, frozen or
 /// filled. Requires root.
 ///
+/// A process in another mount namespace keeps its copy of the mount, which breaks [#remount]. Tests
+/// that create mount namespaces therefore belong to other shards than those that call it, unless
+/// the mount is shared, as in [PowerLossEnvironment].
+///
 /// Not thread-safe.
 final class LoopDeviceDisk implements AutoCloseable {
 

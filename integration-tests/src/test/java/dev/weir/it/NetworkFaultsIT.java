@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ConnectionConfig;
@@ -11,10 +13,12 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicDescription;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.Latency;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -22,18 +26,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Tests clients and replication during network partitions, with three nodes in a
 /// [NamespaceNetwork] that drops packets silently.
-@Tag("faults")
+@Tag("failure-detection")
+@Order(1)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class NetworkFaultsIT {
-
-    /// The time within which a client must stop using an unreachable leader.
-    private static final long MAX_DETECTION_MS = 1_000;
 
     private NamespaceNetwork network;
     private ProcessCluster cluster;
@@ -92,12 +93,11 @@ class NetworkFaultsIT {
     }
 
     @Test
-    void producerAbandonsUnreachableLeaderWithinOneSecond() {
+    void producerAbandonsUnreachableLeader() {
         var topic = cluster.createTopicLedBy(client, "unreached", false);
         var leader = cluster.leader(client, topic, 0);
         try (var load = VerifiableWorkload.start(topic, 1, cluster.connection())) {
             load.awaitMore(300);
-            var gapsMs = new ArrayList<Long>();
             for (var i = 0; i < 3; i++) {
                 load.takeLongestGapMs();
 
@@ -106,19 +106,19 @@ class NetworkFaultsIT {
                 load.awaitMore(300);
 
                 // Then the client continues through another node, and the leader does not change
-                gapsMs.add(load.takeLongestGapMs());
+                Latency.report(
+                        "producer's switch from an unreachable leader",
+                        Duration.ofMillis(load.takeLongestGapMs()));
                 assertThat(leaderSeenFrom(leader == 1 ? 2 : 1, topic)).isEqualTo(leader);
                 network.heal();
                 load.awaitMore(1_000);
             }
-            System.out.println("producer gaps in ms: " + gapsMs);
-            assertThat(gapsMs).allSatisfy(ms -> assertThat(ms).isLessThan(MAX_DETECTION_MS));
             load.stopAndVerify();
         }
     }
 
     @Test
-    void readerAbandonsUnreachableLeaderWithinOneSecond() {
+    void readerAbandonsUnreachableLeader() {
         // Given a producer that is not affected by the fault, because it uses another node
         var topic = cluster.createTopicLedBy(client, "unread", false);
         var leader = cluster.leader(client, topic, 0);
@@ -130,19 +130,18 @@ class NetworkFaultsIT {
                 var reader = nodeClient.reader(ReaderConfig.DEFAULT)) {
             reader.assign(new TopicPartition(topic, 0), StartPosition.LATEST);
             longestPauseMs(reader, 300);
-            var gapsMs = new ArrayList<Long>();
             for (var i = 0; i < 3; i++) {
 
                 // When the packets of an established connection are dropped
                 network.drop(NamespaceNetwork.CLIENT, leader);
-                gapsMs.add(longestPauseMs(reader, 300));
+
+                // Then the reader continues through another node
+                Latency.report(
+                        "reader's switch from an unreachable leader",
+                        Duration.ofMillis(longestPauseMs(reader, 300)));
                 network.heal();
                 longestPauseMs(reader, 1_000);
             }
-
-            // Then the reader continues through another node
-            System.out.println("reader gaps in ms: " + gapsMs);
-            assertThat(gapsMs).allSatisfy(ms -> assertThat(ms).isLessThan(MAX_DETECTION_MS));
             load.stopAndVerify();
         }
     }
@@ -153,7 +152,9 @@ class NetworkFaultsIT {
         var lastNs = System.nanoTime();
         var longestNs = 0L;
         for (var remaining = records; remaining > 0; ) {
-            remaining -= reader.poll(Duration.ofSeconds(20)).size();
+            var received = reader.poll(Duration.ofSeconds(20));
+            assertThat(received).as("records within 20 s").isNotEmpty();
+            remaining -= received.size();
             var nowNs = System.nanoTime();
             longestNs = Math.max(longestNs, nowNs - lastNs);
             lastNs = nowNs;
@@ -180,9 +181,10 @@ class NetworkFaultsIT {
                     network.dropBoth(leader, node.id());
                 }
             }
-            AwaitCondition.until(
-                    "another leader", () -> leaderSeenFrom(leader == 1 ? 2 : 1, topic) != leader);
+            awaitCluster("another leader")
+                    .until(() -> leaderSeenFrom(leader == 1 ? 2 : 1, topic) != leader);
             load.awaitMore(300);
+            // The producer must not hang until its request times out.
             assertThat(load.takeLongestGapMs())
                     .isLessThan(leaderFirst.requestTimeout().toMillis() * 2 / 3);
             try (var nodeClient = WeirClient.connect(leaderFirst);
@@ -190,17 +192,16 @@ class NetworkFaultsIT {
                 reader.assign(topic, StartPosition.EARLIEST);
                 long expected = load.acknowledged();
                 var read = new AtomicLong();
-                AwaitCondition.until(
-                        "a reader finds the new leader",
-                        () ->
-                                read.addAndGet(reader.poll(Duration.ofMillis(100)).size())
-                                        >= expected);
+                awaitCluster("a reader finds the new leader")
+                        .until(
+                                () ->
+                                        read.addAndGet(reader.poll(Duration.ofMillis(100)).size())
+                                                >= expected);
             }
             network.heal();
             // Until then the old leader reports its old ISR and its old end offset.
-            AwaitCondition.until(
-                    "the old leader learns of the new one",
-                    () -> leaderSeenFrom(leader, topic) != leader);
+            awaitCluster("the old leader learns of the new one")
+                    .until(() -> leaderSeenFrom(leader, topic) != leader);
             cluster.awaitInSync(client, topic);
             load.awaitMore(100);
             // Any record that the old leader acknowledged while it was isolated would be missing

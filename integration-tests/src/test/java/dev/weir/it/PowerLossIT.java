@@ -3,6 +3,8 @@ package dev.weir.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.testkit.Await;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,7 +34,7 @@ import java.util.concurrent.locks.LockSupport;
 /// acknowledged record is lost. `-Dweir.it.cuts=200` increases the number of power losses,
 /// `-Dweir.it.partitions=100` that of the partitions, and `-Dweir.it.rate=2000` that of the records
 /// per second. `-Dweir.it.seed=N` chooses other times and nodes.
-@Tag("faults")
+@Tag("chaos")
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class PowerLossIT {
 
@@ -74,7 +76,7 @@ class PowerLossIT {
                 cluster.createTopic(client, topic, PARTITIONS);
                 var pace =
                         new VerifiableWorkload.Pace(
-                                1, RECORD_INTERVAL, AwaitCondition.DEFAULT_TIMEOUT);
+                                1, RECORD_INTERVAL, Await.TIMEOUT);
                 try (var load =
                         VerifiableWorkload.start(topic, PARTITIONS, pace, cluster.connection())) {
                     for (var i = 0; i < POWER_LOSSES_PER_TOPIC; i++) {
@@ -83,7 +85,10 @@ class PowerLossIT {
                                 i % 2 == 0 ? allNodes(cluster) : someNodes(cluster),
                                 load);
                         cluster.awaitInSync(client, topic);
-                        awaitWritesToEveryPartition(load);
+                        // The next power loss must hit every partition while it is being written.
+                        // This also keeps one outage from spanning several power losses, between
+                        // which the cluster is rightly healthy.
+                        load.awaitWritesToEveryPartition();
                     }
                     load.awaitMore(RECORDS_BEFORE);
                     load.stopAndVerify();
@@ -103,15 +108,6 @@ class PowerLossIT {
                 .as("power losses that discarded unflushed data")
                 .isGreaterThan(POWER_LOSSES / 4);
         assertThat(fullClusterLosses).isPositive();
-    }
-
-    /// Makes the next power loss hit every partition while it is being written. It also keeps one
-    /// outage from spanning several power losses, between which the cluster is rightly healthy.
-    private static void awaitWritesToEveryPartition(VerifiableWorkload load) {
-        long sinceNs = System.nanoTime();
-        AwaitCondition.until(
-                "every partition acknowledges a record",
-                () -> load.hasEveryPartitionAcknowledgedSince(sinceNs));
     }
 
     /// Only some power losses interrupt a write, so the test continues until enough of them have.

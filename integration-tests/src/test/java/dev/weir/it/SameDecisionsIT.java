@@ -4,6 +4,7 @@ package dev.weir.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.tls.ReloadingTls;
+import dev.weir.testkit.FreePorts;
 
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -42,7 +43,7 @@ import javax.net.ssl.TrustManager;
 /// Sets up a user and ACLs with Kafka's tools, and tests that this user gets the same decisions
 /// from every kind of client and credential. Node 1 serves the console, and node 3 is a Kafka
 /// gateway. Needs kcat, and the Python of the examples.
-@Tag("examples")
+@Tag("clients")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SameDecisionsIT {
     private static final String PASSWORD = "correct-horse";
@@ -104,7 +105,7 @@ class SameDecisionsIT {
                         "--certificates-only")
                 .assertSucceeded();
         CliRunner.run("cert", "user", "alice", "--dir", files.toString()).assertSucceeded();
-        consolePort = ProcessCluster.freePort();
+        consolePort = FreePorts.next();
 
         cluster = ProcessCluster.start(directory, 3, environment());
         Files.writeString(

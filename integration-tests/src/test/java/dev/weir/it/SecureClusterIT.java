@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -39,7 +40,7 @@ import java.util.concurrent.TimeUnit;
 
 /// Tests a cluster that is set up as the security guide describes, with one node in each of three
 /// network namespaces. OpenSSL and curl check its listeners independently of the JDK.
-@Tag("faults")
+@Tag("failure-detection")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class SecureClusterIT {
     private final List<ClusterNodeProcess> nodes = new ArrayList<>();
@@ -140,15 +141,15 @@ class SecureClusterIT {
                         .isInstanceOf(StatusRuntimeException.class)
                         .hasMessageStartingWith("UNAVAILABLE");
             }
-            AwaitCondition.until(
-                    "the refusal in the log",
-                    () ->
-                            node.logText()
-                                    .lines()
-                                    .anyMatch(
-                                            line ->
-                                                    line.contains("certificate_not_node")
-                                                            && line.contains(listener.label())));
+            awaitCluster("the refusal in the log")
+                    .until(
+                            () ->
+                                    node.logText()
+                                            .lines()
+                                            .anyMatch(
+                                                    line ->
+                                                            line.contains("certificate_not_node")
+                                                                    && line.contains(listener.label())));
         }
         assertThat(health(root.resolve("node-2/tls"), address(node, Listener.INTERNAL)))
                 .isEqualTo(ServingStatus.SERVING);

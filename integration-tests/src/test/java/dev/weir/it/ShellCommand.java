@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/// Runs operating system commands for tests.
+/// Runs operating system commands for tests. [TestTools] locates their programs.
 public final class ShellCommand {
 
     private ShellCommand() {}
@@ -30,8 +30,10 @@ public final class ShellCommand {
     private record Result(int exitCode, String output) {}
 
     private static Result execute(String... command) {
+        var resolved = command.clone();
+        resolved[0] = TestTools.find(command[0]);
         try {
-            var process = new ProcessBuilder(command).redirectErrorStream(true).start();
+            var process = new ProcessBuilder(resolved).redirectErrorStream(true).start();
             process.getOutputStream().close();
             var output = new String(process.getInputStream().readAllBytes(), UTF_8);
             return new Result(process.waitFor(), output);

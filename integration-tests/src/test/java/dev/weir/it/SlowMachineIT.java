@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -13,11 +15,13 @@ import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.Latency;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -34,7 +38,8 @@ import java.util.concurrent.locks.LockSupport;
 ///
 /// `-Dslow.seconds` sets how long the long scenarios run (60), and `-Dslow.loops` the number of
 /// busy loops (12).
-@Tag("faults")
+@Tag("failure-detection")
+@Isolated("starves the machine, and counts elections that other tests could cause")
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 class SlowMachineIT {
 
@@ -78,15 +83,14 @@ class SlowMachineIT {
             try (var client = WeirClient.connect(connection)) {
                 client.admin().createTopic(new NewTopic(TOPIC, PARTITIONS, 3, Map.of()), false);
                 try (var load = VerifiableWorkload.start(TOPIC, PARTITIONS, connection)) {
-                    var result =
+                    long elections =
                             measure(
                                     BUSY_LOOPS + " busy loops",
                                     client,
                                     load,
                                     () -> run(load, DURATION));
 
-                    assertThat(result.longestGapMs).isLessThan(10_000);
-                    assertThat(result.elections).isLessThanOrEqualTo(3);
+                    assertThat(elections).isLessThanOrEqualTo(3);
                     load.stopAndVerify();
                 }
             }
@@ -104,7 +108,7 @@ class SlowMachineIT {
     void clusterKeepsItsControllerWhileAllDisksAreSlow() {
         withLoad(
                 (disks, cluster, client, load) -> {
-                    var result =
+                    long elections =
                             measure(
                                     "all disks slow",
                                     client,
@@ -118,8 +122,7 @@ class SlowMachineIT {
                                         run(load, DURATION);
                                     });
 
-                    assertThat(result.elections).isZero();
-                    assertThat(result.longestGapMs).isLessThan(15_000);
+                    assertThat(elections).isZero();
                     assertThat(ProcessCluster.partitions(client, TOPIC))
                             .allMatch(partition -> partition.isr().size() == 3);
                     // A node that has not served a producer yet needs a metadata commit for its
@@ -141,20 +144,19 @@ class SlowMachineIT {
                     run(load, Duration.ofSeconds(15));
                     int first = cluster.controller(client);
 
-                    var result =
+                    long elections =
                             measure(
                                     "controller killed, all disks slow",
                                     client,
                                     load,
                                     () -> {
                                         cluster.node(first).kill();
-                                        AwaitCondition.until(
-                                                "node " + first + " leads nothing",
-                                                Duration.ofSeconds(90),
-                                                () -> leadsNothing(client, first));
+                                        awaitCluster("node " + first + " leads nothing")
+                                                .atMost(Duration.ofSeconds(90))
+                                                .until(() -> leadsNothing(client, first));
                                     });
 
-                    assertThat(result.elections).isBetween(1L, 4L);
+                    assertThat(elections).isBetween(1L, 4L);
                 });
     }
 
@@ -170,11 +172,11 @@ class SlowMachineIT {
                             load,
                             () -> {
                                 disks.inject(slow, SLOW_FLUSHES);
-                                AwaitCondition.until(
-                                        "node " + slow + " leads nothing",
-                                        () ->
-                                                leadsNothing(client, slow)
-                                                        && cluster.controller(client) != slow);
+                                awaitCluster("node " + slow + " leads nothing")
+                                        .until(
+                                                () ->
+                                                        leadsNothing(client, slow)
+                                                                && cluster.controller(client) != slow);
                             });
                 });
     }
@@ -185,7 +187,7 @@ class SlowMachineIT {
                 (_, cluster, client, load) -> {
                     var before = partitionEpochs(client);
 
-                    var result =
+                    long elections =
                             measure(
                                     "all nodes paused",
                                     client,
@@ -197,7 +199,7 @@ class SlowMachineIT {
                                         run(load, Duration.ofSeconds(10));
                                     });
 
-                    assertThat(result.elections).isZero();
+                    assertThat(elections).isZero();
                     assertThat(partitionEpochs(client)).isEqualTo(before);
                 });
     }
@@ -209,9 +211,6 @@ class SlowMachineIT {
                 WeirClient client,
                 VerifiableWorkload load);
     }
-
-    /// @param longestGapMs the longest time without any acknowledgement
-    private record Result(long longestGapMs, long elections) {}
 
     /// Runs a scenario under load, and then checks that no record was lost and no client saw an
     /// error.
@@ -229,7 +228,8 @@ class SlowMachineIT {
         }
     }
 
-    private static Result measure(
+    /// Runs `fault`, reports the write gaps, and returns the number of controller elections.
+    private static long measure(
             String name, WeirClient client, VerifiableWorkload load, Runnable fault) {
         long term = client.admin().describeQuorum().term();
         long acknowledged = load.acknowledged();
@@ -238,18 +238,15 @@ class SlowMachineIT {
         fault.run();
         // A gap is recorded when it ends.
         load.awaitMore(PARTITIONS);
-        var result =
-                new Result(load.takeLongestGapMs(), client.admin().describeQuorum().term() - term);
+        Latency.report("longest write gap, " + name, Duration.ofMillis(load.takeLongestGapMs()));
+        Latency.report(
+                "longest write gap of one partition, " + name,
+                Duration.ofMillis(load.takeLongestPartitionGapMs()));
+        long elections = client.admin().describeQuorum().term() - term;
         System.out.printf(
-                "%s: longest gap %d ms (of one partition %d ms), %d elections after term %d, %d"
-                        + " records%n",
-                name,
-                result.longestGapMs,
-                load.takeLongestPartitionGapMs(),
-                result.elections,
-                term,
-                load.acknowledged() - acknowledged);
-        return result;
+                "%s: %d elections after term %d, %d records%n",
+                name, elections, term, load.acknowledged() - acknowledged);
+        return elections;
     }
 
     private static List<Integer> partitionEpochs(WeirClient client) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -18,7 +19,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /// Runs the transactional examples in Python and Node.js, which use only generated gRPC stubs.
-@Tag("examples")
+@Tag("clients")
 class TransactionExamplesIT {
 
     private static final int ORDERS = 30_000;
@@ -55,9 +56,8 @@ class TransactionExamplesIT {
             try (var _ = ExampleProcess.startPayments(language, bill)) {
                 awaitNewInvoices(client);
                 cluster.node(1).kill();
-                AwaitCondition.until(
-                        "all orders are billed",
-                        () -> values(cluster, "invoices").size() >= ORDERS);
+                awaitCluster("all orders are billed")
+                        .until(() -> values(cluster, "invoices").size() >= ORDERS);
             }
 
             // Then
@@ -70,9 +70,8 @@ class TransactionExamplesIT {
     /// Waits until more invoices are stored, whether committed or not, or until all are.
     private static void awaitNewInvoices(WeirClient client) {
         long before = storedInvoices(client);
-        AwaitCondition.until(
-                "invoices are written",
-                () -> storedInvoices(client) > Math.min(before + 1_000, ORDERS));
+        awaitCluster("invoices are written")
+                .until(() -> storedInvoices(client) > Math.min(before + 1_000, ORDERS));
     }
 
     private static long storedInvoices(WeirClient client) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ClusterDescription;
@@ -15,6 +16,7 @@ import dev.weir.it.ClientHistory.RecordId;
 import dev.weir.it.ClientHistory.StoredRecord;
 import dev.weir.it.ClientHistoryChecker.Violation;
 import dev.weir.record.Compression;
+import dev.weir.testkit.Await;
 
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +50,7 @@ final class VerifiableWorkload implements AutoCloseable {
     /// @param timeout the timeout of every wait; the delivery timeout is twice as long
     record Pace(int burst, Duration interval, Duration timeout) {
         static final Pace DEFAULT =
-                new Pace(1, Duration.ofMillis(4), AwaitCondition.DEFAULT_TIMEOUT);
+                new Pace(1, Duration.ofMillis(4), Await.TIMEOUT);
     }
 
     /// The observations and violations of a finished workload.
@@ -94,14 +96,14 @@ final class VerifiableWorkload implements AutoCloseable {
         this.adminClient = WeirClient.connect(connection);
         this.recorder = new WorkloadRecorder(topic);
         var addresses = new HashSet<String>();
-        AwaitCondition.until(
-                "the addresses of the nodes",
-                pace.timeout,
-                () ->
-                        addresses.addAll(
-                                adminClient.admin().describeCluster().brokers().stream()
-                                        .map(ClusterDescription.Broker::address)
-                                        .toList()));
+        awaitCluster("the addresses of the nodes")
+                .atMost(pace.timeout)
+                .until(
+                        () ->
+                                addresses.addAll(
+                                        adminClient.admin().describeCluster().brokers().stream()
+                                                .map(ClusterDescription.Broker::address)
+                                                .toList()));
         this.monitor = new WorkloadHealthMonitor(addresses, recorder);
     }
 
@@ -134,7 +136,7 @@ final class VerifiableWorkload implements AutoCloseable {
     /// @param interval the time between two records of one producer
     static VerifiableWorkload startWithBothProtocols(
             ProcessCluster cluster, String topic, int partitions, Duration interval) {
-        var pace = new Pace(1, interval, AwaitCondition.DEFAULT_TIMEOUT);
+        var pace = new Pace(1, interval, Await.TIMEOUT);
         var load = new VerifiableWorkload(topic, partitions, cluster.connection(), pace);
         var kafka = KafkaWorkloadClient.of(cluster.bootstrap());
         var weir = WeirWorkloadClient.connect(cluster.connection(), Compression.NONE);
@@ -157,7 +159,7 @@ final class VerifiableWorkload implements AutoCloseable {
         var topic = "background";
         int partitions = cluster.nodes().size();
         cluster.createTopic(admin, topic, partitions);
-        var pace = new Pace(1, Duration.ofMillis(50), AwaitCondition.DEFAULT_TIMEOUT);
+        var pace = new Pace(1, Duration.ofMillis(50), Await.TIMEOUT);
         var load = new VerifiableWorkload(topic, partitions, cluster.connection(), pace);
         var client = WeirWorkloadClient.connect(cluster.connection(), Compression.NONE);
         load.addProducer(client);
@@ -246,10 +248,17 @@ final class VerifiableWorkload implements AutoCloseable {
     /// Waits until this many more records are acknowledged.
     void awaitMore(int records) {
         var target = acknowledged() + records;
-        AwaitCondition.until(
-                records + " more acknowledgements; " + first(recorder.errors()),
-                pace.timeout,
-                () -> acknowledged() >= target);
+        awaitCluster(records + " more acknowledgements; " + first(recorder.errors()))
+                .atMost(pace.timeout)
+                .until(() -> acknowledged() >= target);
+    }
+
+    /// Waits until every partition has acknowledged another record.
+    void awaitWritesToEveryPartition() {
+        long sinceNs = System.nanoTime();
+        Await.await("every partition acknowledges a record")
+                .atMost(pace.timeout)
+                .until(() -> hasEveryPartitionAcknowledgedSince(sinceNs));
     }
 
     /// Returns whether every partition has acknowledged a record after `timeNs`, a value of
@@ -308,10 +317,9 @@ final class VerifiableWorkload implements AutoCloseable {
             groups.forEach(group -> awaitCommitted(group, reached));
             isConsuming = false;
             join(members, pace.timeout);
-            AwaitCondition.until(
-                    "a response to a health request",
-                    pace.timeout,
-                    () -> monitor.counts().green() + monitor.counts().notGreen() > 0);
+            awaitCluster("a response to a health request")
+                    .atMost(pace.timeout)
+                    .until(() -> monitor.counts().green() + monitor.counts().notGreen() > 0);
             monitor.close();
             // A write probe of the health monitor may have advanced an end offset.
             endOffsets(reader).forEach((each, end) -> stored.put(each, readAll(reader, each, end)));
@@ -327,31 +335,31 @@ final class VerifiableWorkload implements AutoCloseable {
     }
 
     private void awaitCommitted(String group, Map<TopicPartition, Long> target) {
-        AwaitCondition.until(
-                "group " + group + " commits " + target + "; " + first(recorder.errors()),
-                pace.timeout,
-                () ->
-                        adminClient.admin().describeGroup(group).partitions().stream()
-                                        .filter(
-                                                each ->
-                                                        each.committedOffset().orElse(0)
-                                                                >= target.get(each.partition()))
-                                        .count()
-                                == partitions);
+        awaitCluster("group " + group + " commits " + target + "; " + first(recorder.errors()))
+                .atMost(pace.timeout)
+                .until(
+                        () ->
+                                adminClient.admin().describeGroup(group).partitions().stream()
+                                                .filter(
+                                                        each ->
+                                                                each.committedOffset().orElse(0)
+                                                                        >= target.get(each.partition()))
+                                                .count()
+                                        == partitions);
     }
 
     private Map<TopicPartition, Long> endOffsets(Reader reader) {
         var known = new HashMap<TopicPartition, Long>();
-        AwaitCondition.until(
-                "the end offsets of the partitions",
-                pace.timeout,
-                () -> {
-                    for (var i = 0; i < partitions; i++) {
-                        var partition = new TopicPartition(topic, i);
-                        known.put(partition, reader.offsetFor(partition, StartPosition.LATEST));
-                    }
-                    return true;
-                });
+        awaitCluster("the end offsets of the partitions")
+                .atMost(pace.timeout)
+                .until(
+                        () -> {
+                            for (var i = 0; i < partitions; i++) {
+                                var partition = new TopicPartition(topic, i);
+                                known.put(partition, reader.offsetFor(partition, StartPosition.LATEST));
+                            }
+                            return true;
+                        });
         return Map.copyOf(known);
     }
 
@@ -403,13 +411,13 @@ final class VerifiableWorkload implements AutoCloseable {
         adminClient.close();
         // After a failed test, Kafka's clients would otherwise keep reconnecting to stopped nodes.
         var threads = Stream.of(producers, readers, members).flatMap(List::stream).toList();
-        AwaitCondition.until(
-                "the clients stop",
-                pace.timeout,
-                () -> {
-                    threads.forEach(Thread::interrupt);
-                    return threads.stream().noneMatch(Thread::isAlive);
-                });
+        awaitCluster("the clients stop")
+                .atMost(pace.timeout)
+                .until(
+                        () -> {
+                            threads.forEach(Thread::interrupt);
+                            return threads.stream().noneMatch(Thread::isAlive);
+                        });
         if (!isStopped) {
             assertThat(monitor.violations()).as("green health during an outage").isEmpty();
         }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.client.NewTopic;
 import dev.weir.record.Compression;
+import dev.weir.testkit.Await;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -15,7 +17,7 @@ import java.time.Duration;
 import java.util.Map;
 
 /// Tests [VerifiableWorkload] itself against a real node.
-@Tag("faults")
+@Tag("failure-detection")
 class VerifiableWorkloadIT {
 
     @Test
@@ -27,7 +29,7 @@ class VerifiableWorkloadIT {
             client.admin().createTopic(topic, false);
             var pace =
                     new VerifiableWorkload.Pace(
-                            1, Duration.ofMillis(200), AwaitCondition.DEFAULT_TIMEOUT);
+                            1, Duration.ofMillis(200), Await.TIMEOUT);
 
             assertThatThrownBy(
                             () -> {
@@ -37,9 +39,8 @@ class VerifiableWorkloadIT {
                                     load.addProducer(
                                             WeirWorkloadClient.connect(
                                                     cluster.connection(), Compression.NONE));
-                                    AwaitCondition.until(
-                                            "a violation",
-                                            () -> !load.healthViolations().isEmpty());
+                                    awaitCluster("a violation")
+                                            .until(() -> !load.healthViolations().isEmpty());
                                 }
                             })
                     .isInstanceOf(AssertionError.class)
@@ -62,11 +63,11 @@ class VerifiableWorkloadIT {
                 cluster.node(1).kill();
             }
 
-            AwaitCondition.until(
-                    "the producer's network thread ends",
-                    () ->
-                            Thread.getAllStackTraces().keySet().stream()
-                                    .noneMatch(thread -> thread.getName().endsWith("abandoned")));
+            awaitCluster("the producer's network thread ends")
+                    .until(
+                            () ->
+                                    Thread.getAllStackTraces().keySet().stream()
+                                            .noneMatch(thread -> thread.getName().endsWith("abandoned")));
         }
     }
 }

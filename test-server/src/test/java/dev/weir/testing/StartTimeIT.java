@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.testing;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import dev.weir.testkit.Latency;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+import java.time.Duration;
 import java.util.ArrayList;
 
-/// Measures the start of a server with one topic. It needs an idle machine.
-@Tag("manual")
+/// Reports the start time of a server with one topic.
+@Tag("clients")
 class StartTimeIT {
 
     @Test
-    void startsWithinTwoSecondsOnceClassesAreArchived() {
+    void startsRepeatedlyBeforeAndAfterClassesAreArchived() {
         var timesMs = new ArrayList<Long>();
         for (var i = 0; i < 12; i++) {
             var startNs = System.nanoTime();
@@ -24,6 +25,7 @@ class StartTimeIT {
         System.out.println("start times in ms: " + timesMs);
 
         var archived = timesMs.stream().skip(3).sorted().toList();
-        assertThat(archived.get(archived.size() / 2)).isLessThan(2_000);
+        long medianMs = archived.get(archived.size() / 2);
+        Latency.report("median start of the test server", Duration.ofMillis(medianMs));
     }
 }

@@ -13,7 +13,7 @@ import dev.weir.api.v1.FindingCode;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.Subscription;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.client.ConnectionConfig;
@@ -26,6 +26,8 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.it.TestTools;
+import dev.weir.testkit.Await;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -68,14 +70,14 @@ class ReadIsolationTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static WeirClient client;
     private static KafkaProducer<String, String> first;
     private static KafkaProducer<String, String> second;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of("log.scrub.interval.ms", "1000"));
+        cluster = TestCluster.ofThree(directory, Map.of("log.scrub.interval.ms", "1000"));
         client = WeirClient.connect(address(1));
         first = producer("first");
         second = producer("second");
@@ -318,13 +320,13 @@ class ReadIsolationTest {
 
     /// Needs `kcat`, which reads with librdkafka.
     @Test
-    @Tag("manual")
+    @Tag("clients")
     @Timeout(600)
     void tailingReadersSeeNothingOfThousandAbortedTransactions() throws Exception {
         var partition = createTopic("thousand");
         var kcat =
                 new ProcessBuilder(
-                                "kcat",
+                                TestTools.find("kcat"),
                                 "-C",
                                 "-q",
                                 "-b",
@@ -531,9 +533,6 @@ class ReadIsolationTest {
     }
 
     private static void await(BooleanSupplier condition) {
-        while (!condition.getAsBoolean()) {
-            assertThat(Thread.currentThread().isInterrupted()).isFalse();
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
-        }
+        Await.await().atMost(Duration.ofMinutes(2)).until(condition::getAsBoolean);
     }
 }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.broker.AuthenticationFixture;
 import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.it.TestTools;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.record.Compression;
 
@@ -113,7 +114,7 @@ class KafkaAuthenticationTest {
         assertThat(node.takeUsers()).containsExactly(SPECIAL_NAME);
     }
 
-    @Tag("manual")
+    @Tag("clients")
     @ParameterizedTest
     @ValueSource(strings = {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"})
     void kcatLogsInWithSpecialCharacters(String mechanism) throws Exception {
@@ -207,7 +208,7 @@ class KafkaAuthenticationTest {
         assertThat(node.takeUsers()).isEmpty();
     }
 
-    @Tag("manual")
+    @Tag("clients")
     @Test
     void kcatWithoutCredentialsReportsAnAuthorizationError() throws Exception {
         var record = Files.writeString(directory.resolve("record"), "a");
@@ -511,9 +512,8 @@ class KafkaAuthenticationTest {
                                 + settings
                                 + "\n");
         var output = directory.resolve("kcat.out");
-        var command =
-                new ArrayList<>(
-                        List.of("kcat", "-F", file.toString(), "-b", "127.0.0.1:" + node.port()));
+        var command = new ArrayList<>(List.of(TestTools.find("kcat"), "-F", file.toString()));
+        command.addAll(List.of("-b", "127.0.0.1:" + node.port()));
         command.addAll(List.of(arguments));
         var process =
                 new ProcessBuilder(command)

@@ -6,7 +6,7 @@ import static dev.weir.broker.kafka.RawTransactionalProducer.TIMEOUT_MS;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
@@ -42,12 +42,12 @@ class KafkaTransactionClusterTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static int nameCount;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
+        cluster = TestCluster.ofThree(directory);
     }
 
     @AfterAll
@@ -85,7 +85,7 @@ class KafkaTransactionClusterTest {
     }
 
     @Test
-    @Tag("manual")
+    @Tag("clients")
     @Timeout(1_800)
     void tenThousandConsecutiveTransactionsWithOffsetsRepeatNoRequest() {
         checkConsecutiveTransactions(10_000);
@@ -149,7 +149,7 @@ class KafkaTransactionClusterTest {
     }
 
     @Test
-    @Tag("manual")
+    @Tag("transactions")
     @Timeout(1_800)
     void eachOfAThousandInstancesFindsEverythingThatWasCommitted() {
         checkRestarts(1_000);

@@ -7,6 +7,7 @@ import static dev.weir.broker.kafka.RawTransactionalProducer.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.transaction.core.TransactionSettings;
 import dev.weir.kafka.KafkaApi;
@@ -59,7 +60,7 @@ class KafkaTransactionRequestsTest {
 
     @BeforeAll
     static void start() {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
         admin = Admin.create(Map.of("bootstrap.servers", bootstrap()));
     }
 
@@ -244,7 +245,7 @@ class KafkaTransactionRequestsTest {
     }
 
     @Test
-    @Tag("manual")
+    @Tag("transactions")
     @Timeout(600)
     void committerAndProbingWorkWhenTheEpochsRunOut() {
         while (producer.identity.epoch() < TransactionSettings.MAX_EPOCH) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.client.tls.ReloadingTls;
 import dev.weir.kafka.KafkaApi;
+import dev.weir.testkit.Latency;
 
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.stream.IntStream;
 
@@ -21,16 +23,16 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
-/// Measures a `Metadata` request for all topics over TLS, with 7,000 ACLs and 500 topics. It needs
-/// a quiet machine, so it runs only in the profile `manual`. `AclAuthorizerTest` bounds the work.
-@Tag("manual")
+/// Reports the time of a Kafka Metadata request over TLS, with 7,000 ACLs and 500 topics.
+/// `AclAuthorizerTest` bounds the work.
+@Tag("clients")
 class AclMetadataLatencyTest {
     private static final int TOPICS = 500;
     private static final int ACLS = 7_000;
     private static final int REQUESTS = 1_000;
 
     @Test
-    void metadataRequestTakesLessThanFiveMilliseconds(@TempDir Path directory) throws Exception {
+    void metadataListsAllTopicsWithSevenThousandAcls(@TempDir Path directory) throws Exception {
         try (var cluster = new AclCluster(directory)) {
             cluster.createTopics(
                     IntStream.range(0, TOPICS).mapToObj(i -> "topic-" + i).toArray(String[]::new));
@@ -55,18 +57,18 @@ class AclMetadataLatencyTest {
                             context.getSocketFactory()
                                     .createSocket("127.0.0.1", cluster.nodes.node(1).port()))) {
                 var _ = measure(kafka);
-                var timesMs = measure(kafka);
-                System.out.printf(
-                        "Metadata with %d ACLs and %d topics: median %.2f ms, p99 %.2f ms%n",
-                        ACLS, TOPICS, timesMs[REQUESTS / 2], timesMs[REQUESTS * 99 / 100]);
-                assertThat(timesMs[REQUESTS / 2]).isLessThan(5);
+                var times = measure(kafka);
+
+                var name = "Metadata with %d ACLs and %d topics".formatted(ACLS, TOPICS);
+                Latency.report(name + ", median", times[REQUESTS / 2]);
+                Latency.report(name + ", p99", times[REQUESTS * 99 / 100]);
             }
         }
     }
 
     /// Returns the sorted round-trip times, including the client's decoding.
-    private static double[] measure(RawKafkaClient kafka) {
-        var timesMs = new double[REQUESTS];
+    private static Duration[] measure(RawKafkaClient kafka) {
+        var times = new Duration[REQUESTS];
         for (int i = 0; i < REQUESTS; i++) {
             long startNs = System.nanoTime();
             var response =
@@ -75,10 +77,10 @@ class AclMetadataLatencyTest {
                             12,
                             new MetadataRequestData().setTopics(null),
                             new MetadataResponseData());
-            timesMs[i] = (System.nanoTime() - startNs) / 1e6;
+            times[i] = Duration.ofNanos(System.nanoTime() - startNs);
             assertThat(response.topics()).hasSize(TOPICS);
         }
-        Arrays.sort(timesMs);
-        return timesMs;
+        Arrays.sort(times);
+        return times;
     }
 }

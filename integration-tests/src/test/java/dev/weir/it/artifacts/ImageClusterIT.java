@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it.artifacts;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.it.AwaitCondition;
 import dev.weir.it.JavaProcess;
 import dev.weir.it.NamespaceNetwork;
 import dev.weir.it.ShellCommand;
 
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +30,7 @@ import java.util.UUID;
 /// Runs three containers with TLS and identical variables as a StatefulSet would: every start has a
 /// new IP address, and only the readiness probe decides when the next node is stopped.
 @Tag("artifacts")
+@Order(1)
 class ImageClusterIT {
     private static final List<Integer> NODE_IDS = List.of(1, 2, 3);
     private static final int STARTS = 8;
@@ -109,8 +113,8 @@ class ImageClusterIT {
     void nodeIsNotReadyWhileAnotherVoterResolvesItsOldAddress() throws IOException {
         pods.get(3).container().stop();
         network.disconnect(pods.get(3).host());
-        AwaitCondition.until(
-                "another leader", () -> weir("cluster quorum").matches("(?s)leader [12].*"));
+        awaitCluster("another leader")
+                .until(() -> weir("cluster quorum").matches("(?s)leader [12].*"));
         int follower = weir("cluster quorum").startsWith("leader 1") ? 2 : 1;
         nodesWithStaleDns.add(follower);
 
@@ -187,14 +191,14 @@ class ImageClusterIT {
     private void awaitReadiness(int id) {
         var container = pods.get(id).container();
         container.awaitReady();
-        AwaitCondition.until(
-                "readiness of node " + id, () -> get(id, "/health/readiness").equals("ok\n"));
+        awaitCluster("readiness of node " + id)
+                .until(() -> get(id, "/health/readiness").equals("ok\n"));
     }
 
     private static void awaitOutput(JavaProcess load, String text) {
         try {
-            AwaitCondition.until(text, () -> load.output().contains(text));
-        } catch (AssertionError e) {
+            awaitCluster(text).until(() -> load.output().contains(text));
+        } catch (ConditionTimeoutException e) {
             throw new AssertionError("the workload printed: " + load.output(), e);
         }
     }

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +25,7 @@ import java.util.regex.Pattern;
 
 /// Runs the container image with `runc`, always with a read-only root and no writable `/tmp`.
 @Tag("artifacts")
+@Isolated("keeps two cores busy, and expects no warnings about pauses")
 class ImageIT {
 
     private static final int LAYERS_ABOVE_BASE = 3;

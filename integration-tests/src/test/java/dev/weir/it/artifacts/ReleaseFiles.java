@@ -13,10 +13,11 @@ import java.util.regex.Pattern;
 public final class ReleaseFiles {
 
     /// The directory of the downloadable files.
-    public static final Path DIST = directory("weir.dist", "../packaging/target/dist");
+    public static final Path DIST = absolute("../packaging/target/dist");
 
     /// The Maven repository.
-    public static final Path REPOSITORY = directory("weir.repository", "../target/repository");
+    public static final Path REPOSITORY =
+            absolute(System.getProperty("weir.repository", "../target/repository"));
 
     private ReleaseFiles() {}
 
@@ -39,7 +40,7 @@ public final class ReleaseFiles {
         return block.group(1);
     }
 
-    private static Path directory(String property, String defaultPath) {
-        return Path.of(System.getProperty(property, defaultPath)).toAbsolutePath().normalize();
+    private static Path absolute(String path) {
+        return Path.of(path).toAbsolutePath().normalize();
     }
 }

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it.artifacts;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.weir.it.AwaitCondition;
 import dev.weir.it.ShellCommand;
+import dev.weir.it.TestTools;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,8 +30,9 @@ public final class RunningContainer implements AutoCloseable {
         id = bundle.getFileName().toString();
         log = bundle.resolve("log");
         pidFile = bundle.resolve("pid");
+        var program = TestTools.find("runc");
         runc =
-                new ProcessBuilder("runc", "run", "--pid-file", pidFile.toString(), id)
+                new ProcessBuilder(program, "run", "--pid-file", pidFile.toString(), id)
                         .directory(bundle.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
@@ -49,7 +52,7 @@ public final class RunningContainer implements AutoCloseable {
     /// Waits for the line that `weir server` and `weir dev` print when they are ready.
     public void awaitReady() {
         var ready = "\"ready\":true";
-        AwaitCondition.until(id + " is ready", () -> logs().contains(ready) || !isRunning());
+        awaitCluster(id + " is ready").until(() -> logs().contains(ready) || !isRunning());
         assertThat(logs()).contains(ready);
     }
 
@@ -72,7 +75,7 @@ public final class RunningContainer implements AutoCloseable {
 
     /// Waits for up to two minutes, and returns the exit code, which is 137 after SIGKILL.
     public int awaitExit() {
-        AwaitCondition.until(id + " exits", EXIT_TIMEOUT, () -> !isRunning());
+        awaitCluster(id + " exits").atMost(EXIT_TIMEOUT).until(() -> !isRunning());
         return runc.exitValue();
     }
 
@@ -85,12 +88,12 @@ public final class RunningContainer implements AutoCloseable {
     @Override
     public void close() {
         // The signal is repeated, because runc may not have created the container yet.
-        AwaitCondition.until(
-                id + " is killed",
-                () -> {
-                    ShellCommand.output("runc", "kill", id, "KILL");
-                    return !isRunning();
-                });
+        awaitCluster(id + " is killed")
+                .until(
+                        () -> {
+                            ShellCommand.output("runc", "kill", id, "KILL");
+                            return !isRunning();
+                        });
     }
 
     private static String read(Path file) {

@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 /// Runs the tests of the example projects outside the reactor, with Weir from the deployed
 /// repository.
 @Tag("artifacts")
+@ResourceLock("local Maven repository")
 class TestServerExamplesIT {
 
     private static final String SETTINGS =

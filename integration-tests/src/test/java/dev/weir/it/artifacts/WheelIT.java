@@ -4,10 +4,12 @@ package dev.weir.it.artifacts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.it.ShellCommand;
+import dev.weir.it.TestTools;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,12 +18,20 @@ import java.io.IOException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 
 /// Installs the Python wheel, and runs the README's example unchanged against the container image.
 @Tag("artifacts")
 class WheelIT {
+
+    private static final String OLDEST = "python-oldest";
+
+    private static final String PRINT_VERSION =
+            """
+            import importlib.metadata, platform, sys
+            name = sys.argv[1]
+            print(platform.python_version() if name == "python" else importlib.metadata.version(name))
+            """;
 
     private static final String IMPORT_ALL =
             """
@@ -44,12 +54,26 @@ class WheelIT {
         image.delete();
     }
 
-    /// @param operator `=` selects the oldest versions that the wheel accepts, and `>=` the newest
+    @Test
+    void oldestPythonHasTheLowerBoundsOfTheWheel() throws IOException {
+        var requirements = requirements(ReleaseFiles.find("*.whl"));
+
+        assertThat(requirements).hasSizeGreaterThan(1);
+        for (var requirement : requirements) {
+            var parts = requirement.split(">=", -1);
+            var version = ShellCommand.run(OLDEST, "-I", "-c", PRINT_VERSION, parts[0]).strip();
+            assertThat(version + ".")
+                    .as("version of %s in %s, which .ci/install selects", parts[0], OLDEST)
+                    .startsWith(parts[1] + ".");
+        }
+    }
+
+    /// @param interpreter a Python with the oldest or the newest libraries that the wheel accepts
     @ParameterizedTest
-    @ValueSource(strings = {"=", ">="})
-    void installsIntoFreshEnvironmentAndRunsReadmeExample(String operator) throws Exception {
+    @ValueSource(strings = {OLDEST, "python-newest"})
+    void installsIntoFreshEnvironmentAndRunsReadmeExample(String interpreter) throws Exception {
         var wheel = ReleaseFiles.find("*.whl");
-        var python = createEnvironment(requirements(wheel, operator));
+        var python = createEnvironment(interpreter);
 
         ShellCommand.run(python, "-I", "-m", "pip", "install", "--no-index", wheel.toString());
         ShellCommand.run(
@@ -81,23 +105,23 @@ class WheelIT {
         }
     }
 
-    /// Returns the path of the new environment's interpreter.
-    private String createEnvironment(List<String> packages) {
+    /// Creates a virtual environment that inherits the libraries of `interpreter`, and returns the
+    /// path of its Python.
+    private String createEnvironment(String interpreter) throws IOException {
+        var base = Path.of(TestTools.find(interpreter)).toRealPath().toString();
         var prefix = directory.resolve("environment").toString();
-        var command = new ArrayList<>(List.of("micromamba", "create", "--yes", "--prefix", prefix));
-        command.addAll(List.of("--override-channels", "--channel", "conda-forge", "pip"));
-        command.addAll(packages);
-        ShellCommand.run(command.toArray(String[]::new));
+        ShellCommand.run(base, "-Im", "venv", "--without-pip", "--system-site-packages", prefix);
         return prefix + "/bin/python";
     }
 
-    private static List<String> requirements(Path wheel, String operator) throws IOException {
+    /// Returns the wheel's requirements in the form `NAME>=VERSION`.
+    private static List<String> requirements(Path wheel) throws IOException {
         var name = wheel.getFileName().toString().replace("-py3-none-any.whl", ".dist-info");
         try (var zip = FileSystems.newFileSystem(wheel)) {
             return Files.readAllLines(zip.getPath(name, "METADATA")).stream()
                     .filter(line -> line.startsWith("Requires-"))
                     .map(line -> line.replace("Requires-Python: ", "python"))
-                    .map(line -> line.replace("Requires-Dist: ", "").replace(">=", operator))
+                    .map(line -> line.replace("Requires-Dist: ", ""))
                     .toList();
         }
     }

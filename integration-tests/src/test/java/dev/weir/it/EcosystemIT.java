@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -17,6 +19,7 @@ import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.Produced;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +34,7 @@ import java.util.Properties;
 
 /// Tests third-party clients that need native code against a three-node cluster: Kafka Streams with
 /// RocksDB, kcat, and Python with librdkafka.
+@Tag("clients")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EcosystemIT {
 
@@ -95,16 +99,16 @@ class EcosystemIT {
 
         try (var streams = new KafkaStreams(builder.build(), config)) {
             streams.start();
-            AwaitCondition.until("the first counts are written", () -> !counts().isEmpty());
+            awaitCluster("the first counts are written").until(() -> !counts().isEmpty());
             cluster.node(cluster.leader(client, "words", 0)).kill();
             produce("words");
 
-            AwaitCondition.until(
-                    "all records are counted",
-                    () ->
-                            counts().size() == CUSTOMERS.size()
-                                    && counts().values().stream()
-                                            .allMatch(n -> n >= 2L * LINES / CUSTOMERS.size()));
+            awaitCluster("all records are counted")
+                    .until(
+                            () ->
+                                    counts().size() == CUSTOMERS.size()
+                                            && counts().values().stream()
+                                                    .allMatch(n -> n >= 2L * LINES / CUSTOMERS.size()));
         }
         cluster.nodes().stream().filter(node -> !node.isAlive()).forEach(ClusterNodeProcess::start);
     }
@@ -185,7 +189,7 @@ class EcosystemIT {
 
         assertThat(
                         ShellCommand.run(
-                                "python3",
+                                "python-kafka",
                                 "-c",
                                 program,
                                 cluster.bootstrap(),

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -14,6 +17,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,7 +26,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
-/// Upgrades the nodes one by one while four of Kafka's client libraries write in transactions.
+/// Upgrades the nodes one by one while several Kafka client libraries write in transactions.
 ///
 /// Each client takes the bootstrap addresses and a topic. Transaction `n` writes `n` to each of the
 /// topic's three partitions, and the client prints `n` after the commit. It stops at the end of its
@@ -30,9 +34,14 @@ import java.util.stream.IntStream;
 ///
 /// With `-Dupgrade.from=FILE`, the cluster starts with that earlier binary, which must have
 /// transactions.
+///
+/// The franz-go client takes part only if the environment variable `WEIR_TEST_FRANZ_GO` is `true`,
+/// because it needs Go 1.25 and Go's module proxy.
+@Tag("upgrade")
 class TransactionalUpgradeIT {
-    private static final Path SOURCES = Path.of("src/ecosystem/clients");
-    private static final Path OLD_KAFKA_CLIENT = Path.of("target/kafka-clients/kafka-clients.jar");
+    private static final Path SOURCES = Path.of("src/test/clients");
+    private static final Path OLD_KAFKA_CLIENT =
+            Path.of("target/kafka-clients/kafka-clients-3.9.1.jar");
     private static final int PARTITIONS = 3;
     private static final int TRANSACTIONS_PER_STEP = 50;
 
@@ -47,10 +56,9 @@ class TransactionalUpgradeIT {
 
         void awaitMoreCommits() {
             int target = commits() + TRANSACTIONS_PER_STEP;
-            AwaitCondition.until(
-                    topic + " commits transactions",
-                    Duration.ofMinutes(1),
-                    () -> commits() >= target || !process.isAlive());
+            awaitCluster(topic + " commits transactions")
+                    .atMost(Duration.ofMinutes(1))
+                    .until(() -> commits() >= target || !process.isAlive());
             assertThat(process.isAlive()).as(() -> topic + " runs: " + read(errors)).isTrue();
         }
 
@@ -69,12 +77,14 @@ class TransactionalUpgradeIT {
     @Test
     @Timeout(600)
     void noTransactionFailsDuringARollingUpgrade() throws Exception {
-        var goProgram = buildGoProgram();
         try (var cluster =
                 ProcessCluster.start(
                         directory.resolve("cluster"), 3, ProcessCluster.BEFORE_UPGRADE)) {
-            start(cluster, "franz-go", goProgram.toString());
-            start(cluster, "librdkafka", "python3", SOURCES + "/transaction_loop.py");
+            if (Boolean.parseBoolean(System.getenv("WEIR_TEST_FRANZ_GO"))) {
+                start(cluster, "franz-go", buildGoProgram().toString());
+            }
+            var python = TestTools.find("python-kafka");
+            start(cluster, "librdkafka", python, SOURCES + "/transaction_loop.py");
             start(cluster, "java-previous", javaCommand(OLD_KAFKA_CLIENT));
             start(cluster, "java-current", javaCommand(locationOf(KafkaProducer.class)));
             clients.forEach(Client::awaitMoreCommits);
@@ -106,12 +116,18 @@ class TransactionalUpgradeIT {
     }
 
     /// Builds in a copy of the sources, because Go writes the checksums of the modules there.
-    private Path buildGoProgram() throws IOException {
+    private Path buildGoProgram() throws IOException, InterruptedException {
         var module = Files.createDirectory(directory.resolve("go"));
         for (var name : List.of("go.mod", "transaction_loop.go")) {
             Files.copy(SOURCES.resolve(name), module.resolve(name));
         }
-        ShellCommand.run("go", "build", "-C", module.toString(), "-mod=mod", "-o", "loop");
+        var build =
+                new ProcessBuilder("go", "build", "-mod=mod", "-o", "loop")
+                        .directory(module.toFile())
+                        .redirectErrorStream(true)
+                        .start();
+        var output = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(build.waitFor()).as(output).isZero();
         return module.resolve("loop");
     }
 

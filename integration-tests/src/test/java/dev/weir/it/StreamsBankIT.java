@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /// Runs the test of [BankIT] with Kafka Streams. It takes about six minutes.
+@Tag("bank")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class StreamsBankIT {
     @Test
