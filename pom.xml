@@ -30,6 +30,7 @@
     <module>kafka-protocol</module>
     <module>broker-services</module>
     <module>broker-node</module>
+    <module>simulator</module>
     <module>test-server</module>
     <module>packaging</module>
     <module>examples/java</module>

@@ -33,7 +33,7 @@ import java.util.zip.CRC32;
 
 import javax.tools.ToolProvider;
 
-/// Implements `./weir-dev test`: compiles incrementally and runs one test class with JUnit's
+/// Implements `./weir-dev test`: compiles incrementally and runs test classes with JUnit's
 /// console launcher.
 ///
 /// Maven (profile `dev-test`) only resolves class paths and generates sources, and runs only after
@@ -44,9 +44,9 @@ final class DevTest {
 
     private static final String USAGE =
             """
-            Usage: ./weir-dev test [-Dkey=value]... CLASS[#method]
+            Usage: ./weir-dev test [-Dkey=value]... CLASS[#method]...
 
-            Compiles what has changed and runs one test class of any module, whatever its tags.
+            Compiles what has changed and runs test classes of one module, whatever their tags.
 
               CLASS        The simple name of a test class. If several classes have that name, add
                            the end of the package name: replica.ArchitectureTest.
@@ -83,20 +83,27 @@ final class DevTest {
         }
         var properties = arguments.stream().filter(each -> each.startsWith("-D")).toList();
         var names = arguments.stream().filter(each -> !each.startsWith("-D")).toList();
-        if (names.size() != 1 || names.getFirst().startsWith("-")) {
+        if (names.isEmpty() || names.stream().anyMatch(name -> name.startsWith("-"))) {
             System.err.print(USAGE);
             System.exit(2);
         }
-        System.exit(new DevTest(Path.of(args[0]).toRealPath()).test(names.getFirst(), properties));
+        System.exit(new DevTest(Path.of(args[0]).toRealPath()).test(names, properties));
     }
 
-    private record TestClass(String module, String name) {}
+    /// A test class, and a regular expression for the names of its selected methods.
+    private record TestClass(String module, String name, String methods) {}
 
-    private int test(String selector, List<String> properties)
+    private int test(List<String> selectors, List<String> properties)
             throws IOException, InterruptedException {
-        var parts = selector.split("#", 2);
-        var test = find(parts[0]);
-        var tests = sourceSet(test.module(), true);
+        var classes = new ArrayList<TestClass>();
+        for (var selector : selectors) {
+            classes.add(find(selector));
+        }
+        var module = classes.getFirst().module();
+        if (classes.stream().anyMatch(each -> !each.module().equals(module))) {
+            exit(2, "the classes are in different modules; run each module's tests separately");
+        }
+        var tests = sourceSet(module, true);
         Files.createDirectories(work);
         try (var file =
                         FileChannel.open(
@@ -104,7 +111,7 @@ final class DevTest {
                                 StandardOpenOption.CREATE,
                                 StandardOpenOption.WRITE);
                 var _ = file.lock()) {
-            resolve(test.module());
+            resolve(module);
             tests.update();
         }
 
@@ -112,9 +119,10 @@ final class DevTest {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.add("-ea");
         command.addAll(List.of(pomValues("weir.jvm").getFirst().split(" ")));
-        if (test.name().endsWith("IT")) {
+        if (classes.stream().anyMatch(each -> each.name().endsWith("IT"))) {
             warnIfBinaryIsStale();
-        } else if (test.module().equals("integration-tests")) {
+        }
+        if (module.equals("simulator")) {
             // As in that module's POM: the simulator needs the optimizing compiler.
             command.add("-XX:TieredStopAtLevel=4");
         }
@@ -122,25 +130,28 @@ final class DevTest {
         command.addAll(List.of("-cp", tests.classPath()));
         command.addAll(List.of("org.junit.platform.console.ConsoleLauncher", "execute"));
         command.addAll(List.of("--disable-banner", "--fail-if-no-tests"));
-        command.addAll(List.of("--select-class", test.name()));
-        if (parts.length == 2) {
+        for (var each : classes) {
+            command.addAll(List.of("--select-class", each.name()));
             // Unlike --select-method, this does not need the types of the method's parameters.
-            var method = Pattern.quote(parts[1]).replace("*", "\\E.*\\Q");
-            command.addAll(List.of("--include-methodname", ".*#" + method));
+            var methods = Pattern.quote(each.name()) + "(\\$.*)?#" + each.methods();
+            command.addAll(List.of("--include-methodname", methods));
         }
         if (System.console() == null) {
             command.add("--disable-ansi-colors");
         }
-        return run(command, root.resolve(test.module()));
+        return run(command, root.resolve(module));
     }
 
-    private TestClass find(String name) throws IOException {
+    private TestClass find(String selector) throws IOException {
+        var parts = selector.split("#", 2);
+        var name = parts[0];
+        var methods = Pattern.quote(parts.length == 2 ? parts[1] : "*").replace("*", "\\E.*\\Q");
         var matches = new ArrayList<TestClass>();
         for (var module : modules) {
             for (var type : sourceSet(module, true).sources().keySet()) {
                 var qualified = type.replace('/', '.');
                 if (("." + qualified).endsWith("." + name)) {
-                    matches.add(new TestClass(module, qualified));
+                    matches.add(new TestClass(module, qualified, methods));
                 }
             }
         }

@@ -10,7 +10,7 @@
 
   <artifactId>integration-tests</artifactId>
 
-  <description>The simulator, multi-process cluster tests and the history checker.</description>
+  <description>Tests that need running nodes: in the JVM of the test (*Test), or as processes (*IT).</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -151,14 +151,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- The simulator is CPU-bound for a minute, and runs four times faster with the optimizing JIT that other
-               tests disable. -->
-          <argLine>@{argLine} ${weir.jvm} -XX:TieredStopAtLevel=4</argLine>
-        </configuration>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -36,6 +36,17 @@ final class MutatedClassLoader extends ClassLoader {
     private static final PackageDependencyGraph PACKAGES =
             new PackageDependencyGraph(SeedRunner.class.getName(), MutatedClassLoader::original);
 
+    /// A version of `ReplicaInvariants` that reports nothing. The real one would stop a mutated
+    /// replica before the simulator's own checks, which are under test, can detect the bug.
+    private static final Map<String, byte[]> WITHOUT_REPLICA_INVARIANTS =
+            compile(
+                    Mutation.inReplica(
+                            "a replica does not check its invariants",
+                            "",
+                            "ReplicaInvariants",
+                            "throw new IllegalStateException(message);",
+                            ""));
+
     private final Mutation mutation;
     private final Map<String, byte[]> mutatedClasses;
     private final Set<String> reloadedPackages;
@@ -53,6 +64,10 @@ final class MutatedClassLoader extends ClassLoader {
     /// @throws IllegalStateException if the original snippet does not occur exactly once in the
     ///   source, or the mutated source does not compile
     static MutatedClassLoader of(Mutation mutation) {
+        return new MutatedClassLoader(mutation, compile(mutation));
+    }
+
+    private static Map<String, byte[]> compile(Mutation mutation) {
         var source = root().resolve(mutation.file());
         try {
             var text = Files.readString(source);
@@ -67,7 +82,7 @@ final class MutatedClassLoader extends ClassLoader {
                     text.substring(0, match.start())
                             + mutation.replacement()
                             + text.substring(match.end());
-            return new MutatedClassLoader(mutation, compile(mutation, patched));
+            return compile(mutation, patched);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -162,7 +177,7 @@ final class MutatedClassLoader extends ClassLoader {
             if (loaded != null) {
                 return loaded;
             }
-            var bytes = mutatedClasses.getOrDefault(name, null);
+            var bytes = mutatedClasses.getOrDefault(name, WITHOUT_REPLICA_INVARIANTS.get(name));
             if (bytes == null) {
                 bytes = original(name);
             }
