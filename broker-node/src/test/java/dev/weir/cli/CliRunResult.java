@@ -3,10 +3,11 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.testkit.Await;
+
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.time.Duration;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -30,14 +31,9 @@ public record CliRunResult(int exitCode, String out, String err) {
 
     /// Repeats a command for up to a minute until its standard output satisfies the condition.
     static String await(Supplier<CliRunResult> command, Predicate<String> condition) {
-        long deadlineNs = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        while (true) {
-            var result = command.get();
-            if (condition.test(result.out())) {
-                return result.out();
-            }
-            assertThat(System.nanoTime() - deadlineNs).as("timed out at %s", result).isNegative();
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
-        }
+        return Await.await("the output of a command")
+                .pollInterval(Duration.ofMillis(100))
+                .until(command::get, result -> condition.test(result.out()))
+                .out();
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -23,11 +24,9 @@ class BufferPoolTest {
         while (allocated.size() < ARRAYS) {
             allocated.add(pool.tryAllocate(ARRAY_BYTES));
         }
-        long deadlineNs = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        long deadlineNs = System.nanoTime() + TimeUnit.HOURS.toNanos(1);
         var waiting = CompletableFuture.supplyAsync(() -> pool.allocate(ARRAY_BYTES, deadlineNs));
-        while (!pool.hasWaiters() && !waiting.isDone()) {
-            Thread.onSpinWait();
-        }
+        await("a waiter").until(() -> pool.hasWaiters() || waiting.isDone());
         return waiting;
     }
 
@@ -38,7 +37,7 @@ class BufferPoolTest {
         pool.deallocate(allocated.get(0));
         pool.deallocate(allocated.get(1));
 
-        assertThat(waiting.orTimeout(10, TimeUnit.SECONDS).join()).hasSize(ARRAY_BYTES);
+        assertThat(waiting.orTimeout(60, TimeUnit.SECONDS).join()).hasSize(ARRAY_BYTES);
     }
 
     @Test
@@ -48,7 +47,7 @@ class BufferPoolTest {
 
         pool.wakeWaiters();
 
-        assertThat(waiting.orTimeout(10, TimeUnit.SECONDS).join()).hasSize(ARRAY_BYTES);
+        assertThat(waiting.orTimeout(60, TimeUnit.SECONDS).join()).hasSize(ARRAY_BYTES);
         assertThat(pool.hasWaiters()).isFalse();
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -145,9 +146,7 @@ class ConsumerRunTest {
                             LockSupport.parkNanos(20_000_000);
                             assertThat(group.received).doesNotContain(epoch);
                             release.countDown();
-                            while (!group.received.contains(epoch)) {
-                                LockSupport.parkNanos(1_000_000);
-                            }
+                            await().until(() -> group.received.contains(epoch));
                             consumer.wakeup();
                         });
 

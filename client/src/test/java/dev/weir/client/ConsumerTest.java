@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.client.FakeGroupCoordinator.Reaction;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
+import dev.weir.testkit.Await;
 
 import io.grpc.Status;
 
@@ -24,7 +25,6 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
@@ -81,7 +81,8 @@ class ConsumerTest {
         append(0, 0, 30);
         try (var consumer = consumer(automatic())) {
             assertThat(values(consumer, 10)).hasSize(10);
-            sleepMs(2);
+            long commitDueNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(2);
+            await(() -> System.nanoTime() - commitDueNs >= 0);
             assertThat(consumer.poll(LONG)).hasSize(10);
 
             await(() -> group.received.contains("0@10"));
@@ -526,16 +527,7 @@ class ConsumerTest {
     }
 
     private static void await(BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + LONG.toNanos();
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime() - deadlineNs).isNegative();
-            LockSupport.parkNanos(1_000_000);
-        }
-    }
-
-    private static void sleepMs(long ms) {
-        long untilNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ms);
-        await(() -> System.nanoTime() - untilNs >= 0);
+        Await.await().atMost(LONG).until(condition::getAsBoolean);
     }
 
     private static List<String> numbers(int from, int to) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -121,10 +122,7 @@ class ConsumerTransformTest {
                         .unstarted(
                                 () -> {
                                     var epoch = String.valueOf(group.assign());
-                                    while (!group.received.contains(epoch)
-                                            && !Thread.interrupted()) {
-                                        LockSupport.parkNanos(1_000_000);
-                                    }
+                                    await().until(() -> group.received.contains(epoch) || Thread.interrupted());
                                     group.assign(0, 1, 2);
                                 });
 

@@ -132,6 +132,10 @@ final class FakeNode implements AutoCloseable {
         kill();
     }
 
+    int port() {
+        return port;
+    }
+
     String address() {
         return "127.0.0.1:" + port;
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.AfterEach;
@@ -242,11 +243,7 @@ class LeaderRoutingTest {
     }
 
     private static void awaitPositive(java.util.function.IntSupplier value) {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        while (value.getAsInt() <= 0) {
-            assertThat(System.nanoTime() - deadlineNs).isNegative();
-            java.util.concurrent.locks.LockSupport.parkNanos(1_000_000);
-        }
+        await().atMost(Duration.ofSeconds(TIMEOUT_SECONDS)).until(() -> value.getAsInt() > 0);
     }
 
     /// A listener whose accept backlog is full, so that connection attempts hang.

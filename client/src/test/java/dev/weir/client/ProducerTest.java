@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -444,9 +445,7 @@ class ProducerTest {
                 long known = describeCount("t");
                 node.kill();
                 node.start();
-                while (describeCount("t") == known) {
-                    Thread.onSpinWait();
-                }
+                await("a metadata refresh").until(() -> describeCount("t") != known);
                 send(producer, "t", 1).getFirst().get();
             }
 

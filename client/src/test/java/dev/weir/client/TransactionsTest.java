@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -278,9 +279,7 @@ class TransactionsTest {
 
             // The consumer becomes a new member with the same partition, without having polled.
             group.removeMember();
-            while (group.memberId().isEmpty()) {
-                Thread.yield();
-            }
+            await("a new member").until(() -> !group.memberId().isEmpty());
             assertThatThrownBy(
                             () ->
                                     transactions.run(

@@ -3,6 +3,9 @@ package dev.weir.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.testkit.Await;
+import dev.weir.testkit.TcpProxy;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -11,12 +14,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /// Tests that readers and group members fail over when a node stops responding while its
-/// connections stay open. A [BlackholeProxy] simulates the failure.
+/// connections stay open. A [TcpProxy] simulates the failure.
 class UnresponsiveLeaderTest {
 
     private static final int TIMEOUT_SECONDS = 20;
@@ -25,14 +26,14 @@ class UnresponsiveLeaderTest {
     private final FakeGroupCoordinator group = new FakeGroupCoordinator(0);
     private FakeNode bootstrapNode;
     private FakeNode leader;
-    private BlackholeProxy proxy;
+    private TcpProxy proxy;
     private WeirClient client;
 
     @BeforeEach
     void start() throws IOException {
         bootstrapNode = new FakeNode(group);
         leader = new FakeNode(group);
-        proxy = new BlackholeProxy(leader.address());
+        proxy = TcpProxy.to(leader.port());
         bootstrapNode.createTopic("t", 1);
         leader.topics.put("t", bootstrapNode.topics.get("t"));
         bootstrapNode.leaderAddress = proxy.address();
@@ -66,7 +67,7 @@ class UnresponsiveLeaderTest {
             assertThat(bootstrapNode.fetch.streams()).isZero();
 
             // When
-            proxy.mute();
+            proxy.dropAllPackets();
 
             // Then
             await(
@@ -118,7 +119,7 @@ class UnresponsiveLeaderTest {
             await(() -> !group.received.isEmpty());
 
             // When
-            proxy.mute();
+            proxy.dropAllPackets();
 
             // Then, without a poll
             await(() -> group.joins.size() == 2);
@@ -137,10 +138,6 @@ class UnresponsiveLeaderTest {
     }
 
     private static void await(BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime() - deadlineNs).isNegative();
-            LockSupport.parkNanos(1_000_000);
-        }
+        Await.await().atMost(Duration.ofSeconds(TIMEOUT_SECONDS)).until(condition::getAsBoolean);
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.NewTopic;
@@ -29,8 +30,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
@@ -49,12 +48,12 @@ class CorruptLogRepairTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static WeirClient client;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of("log.scrub.interval.ms", "1000"));
+        cluster = TestCluster.ofThree(directory, Map.of("log.scrub.interval.ms", "1000"));
         client =
                 WeirClient.connect(
                         "127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d"
@@ -88,12 +87,12 @@ class CorruptLogRepairTest {
         for (int node = 1; node <= 3; node++) {
             var segment = firstSegment("rotten", node);
             var before = originals.get(node - 1);
-            await(() -> read(segment).equals(before));
+            await().until(() -> read(segment).equals(before));
         }
         var repaired = Pattern.compile("weir_scrub_repaired_ranges_total [1-9]");
         for (int node = 1; node <= 3; node++) {
             var meters = cluster.node(node);
-            await(() -> repaired.matcher(meters.scrapeMetrics()).find());
+            await().until(() -> repaired.matcher(meters.scrapeMetrics()).find());
         }
     }
 
@@ -112,7 +111,7 @@ class CorruptLogRepairTest {
 
         cluster.start(node);
 
-        await(() -> isr("gone") == 3);
+        await().until(() -> isr("gone") == 3);
         assertThat(numbersOf("gone")).isEqualTo(numbers());
     }
 
@@ -126,7 +125,7 @@ class CorruptLogRepairTest {
 
         cluster.start(node);
 
-        await(() -> isr("refused") == 3);
+        await().until(() -> isr("refused") == 3);
         assertThat(Files.size(segment)).isGreaterThan(VALUE_BYTES);
         try (var entries = Files.list(segment.getParent().getParent())) {
             assertThat(entries.map(Path::toString)).anyMatch(name -> name.endsWith(".damaged"));
@@ -136,7 +135,7 @@ class CorruptLogRepairTest {
     private static void fill(String topic) throws Exception {
         client.admin()
                 .createTopic(new NewTopic(topic, 1, 3, Map.of("segment.bytes", "1048576")), false);
-        await(() -> isr(topic) == 3);
+        await().until(() -> isr(topic) == 3);
         var random = new Random(1);
         try (var producer = client.producer(ProducerConfig.DEFAULT)) {
             var sent = new ArrayList<CompletableFuture<?>>();
@@ -155,7 +154,7 @@ class CorruptLogRepairTest {
         }
         // On a busy machine, a follower may have left the ISR. Wait until all replicas are
         // complete.
-        await(() -> isr(topic) == 3);
+        await().until(() -> isr(topic) == 3);
     }
 
     private static List<Integer> numbers() {
@@ -216,16 +215,6 @@ class CorruptLogRepairTest {
             int one = file.read();
             file.seek(position);
             file.write(one ^ 4);
-        }
-    }
-
-    private static void await(BooleanSupplier condition) {
-        long endNs = System.nanoTime() + TIMEOUT.toNanos();
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime())
-                    .as("timed out waiting for the condition")
-                    .isLessThan(endNs);
-            LockSupport.parkNanos(20_000_000);
         }
     }
 }

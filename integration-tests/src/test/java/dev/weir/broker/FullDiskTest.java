@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
 
 import dev.weir.api.v1.AdminServiceGrpc;
@@ -26,9 +28,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
-import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /// Tests a node whose simulated disk fills up and later has free space again.
 class FullDiskTest {
@@ -39,7 +38,7 @@ class FullDiskTest {
     @Test
     void fullDiskRejectsWritesServesReadsAndRecovers(@TempDir Path directory) throws Exception {
         var disk = new SimulatedDisk();
-        try (var node = TestNode.startOn(disk, directory, Map.of())) {
+        try (var node = TestCluster.singleNodeOn(disk, directory)) {
             var channel = node.channel();
             AdminServiceGrpc.newBlockingStub(channel)
                     .createTopic(
@@ -71,16 +70,12 @@ class FullDiskTest {
     /// Retries an append until it succeeds, and returns its offset. The partition detects the free
     /// space at its next flush, which also confirms that no rejected record is in the log.
     private static long appendOnceSpaceIsFree(ManagedChannel channel) throws Exception {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (true) {
-            try {
-                return append(channel);
-            } catch (StatusRuntimeException e) {
-                assertThat(reason(e)).isEqualTo("LOG_DIR_FULL");
-                assertThat(System.nanoTime() - deadlineNs).isNegative();
-                LockSupport.parkNanos(1_000_000);
-            }
-        }
+        return await("an append succeeds")
+                .ignoreExceptionsMatching(
+                        e ->
+                                e instanceof StatusRuntimeException rejection
+                                        && "LOG_DIR_FULL".equals(reason(rejection)))
+                .until(() -> append(channel), _ -> true);
     }
 
     private static long append(ManagedChannel channel) {
@@ -105,11 +100,15 @@ class FullDiskTest {
                 .getHighWatermark();
     }
 
-    private static String reason(StatusRuntimeException rejection) throws Exception {
+    private static String reason(StatusRuntimeException rejection) {
         assertThat(rejection).isNotNull();
-        return StatusProto.fromThrowable(rejection)
-                .getDetails(0)
-                .unpack(ErrorInfo.class)
-                .getReason();
+        try {
+            return StatusProto.fromThrowable(rejection)
+                    .getDetails(0)
+                    .unpack(ErrorInfo.class)
+                    .getReason();
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
+        }
     }
 }

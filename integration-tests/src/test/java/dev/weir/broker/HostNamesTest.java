@@ -2,7 +2,6 @@
 package dev.weir.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.NewTopic;
@@ -12,15 +11,20 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.FreePorts;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +39,7 @@ class HostNamesTest {
 
     @Test
     void clientsAndNodesConnectToHostsWithUnderscore() throws Exception {
-        try (var first = TestNode.start(directory.resolve("1"), named("weir_1", Map.of()))) {
+        try (var first = TestCluster.singleNode(directory.resolve("1"), named("weir_1", Map.of()))) {
             var bootstrap = first.config().internalAdvertisedAddress().toString();
             var voter = first.config().quorumListenAddress() + ":" + UUID.randomUUID();
             var second =
@@ -50,30 +54,29 @@ class HostNamesTest {
                                     "1@" + voter,
                                     "cluster.bootstrap",
                                     bootstrap));
-            try (var _ = TestNode.start(directory.resolve("2"), second)) {
+            try (var _ = TestCluster.singleNode(directory.resolve("2"), second)) {
                 writeAndRead(first.config().advertisedAddress().toString(), 2);
             }
         }
     }
 
     @Test
+    @Tag("long")
     void votersWithUnderscoreInHostFormQuorum() {
-        try (var cluster = ThreeNodeCluster.format(directory, Map.of(), "weir_3")) {
-            cluster.startAll();
-
+        try (var cluster = TestCluster.builder(directory).nodes(3).voterHost("weir_3").start()) {
             assertThat(cluster.halts()).isEmpty();
         }
     }
 
-    @Test
-    void nodeWithOnlyIpv6AddressesServesClients() throws Exception {
-        assumeThat(hasIpv6()).isTrue();
+    @ParameterizedTest
+    @MethodSource("ipv6LoopbackHosts")
+    void nodeWithOnlyIpv6AddressesServesClients(String host) throws Exception {
         var settings = new HashMap<String, String>();
         for (var key : new String[] {"listen", "internal.listen", "quorum.listen", "metrics"}) {
-            settings.put(key + ".address", "[::1]:" + TestNode.freePort());
+            settings.put(key + ".address", host + ":" + FreePorts.next());
         }
         settings.put("quorum.voters", "1@" + settings.get("quorum.listen.address"));
-        try (var _ = TestNode.start(directory, settings)) {
+        try (var _ = TestCluster.singleNode(directory, settings)) {
             writeAndRead(settings.get("listen.address"), 1);
         }
     }
@@ -81,7 +84,7 @@ class HostNamesTest {
     private static Map<String, String> named(String host, Map<String, String> overrides) {
         var settings = new HashMap<>(overrides);
         for (var prefix : new String[] {"", "internal."}) {
-            int port = TestNode.freePort();
+            int port = FreePorts.next();
             settings.put(prefix + "listen.address", "127.0.0.1:" + port);
             settings.put(prefix + "advertised.address", host + ":" + port);
         }
@@ -103,6 +106,12 @@ class HostNamesTest {
             reader.assign(partition, StartPosition.EARLIEST);
             assertThat(reader.poll(TIMEOUT)).hasSize(1);
         }
+    }
+
+    /// An IPv4-mapped address has the syntax of IPv6, but also works on a machine without IPv6.
+    static List<String> ipv6LoopbackHosts() {
+        var mapped = "[::ffff:127.0.0.1]";
+        return hasIpv6() ? List.of("[::1]", mapped) : List.of(mapped);
     }
 
     private static boolean hasIpv6() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,6 +20,8 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.Receipt;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.FreePorts;
+import dev.weir.testkit.TcpProxy;
 
 import io.grpc.ManagedChannelBuilder;
 
@@ -42,7 +45,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.locks.LockSupport;
 
 /// Tests records of many megabytes in a cluster of three nodes whose inter-node connections can be
 /// throttled.
@@ -52,10 +54,10 @@ class LargeRecordTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int LAG_TIME_MS = 3_000;
     private static final int SLOW_BYTES_PER_S = 500_000;
-    private static final List<ThrottlingProxy> LINKS = new ArrayList<>();
+    private static final List<TcpProxy> LINKS = new ArrayList<>();
 
     @TempDir private static Path directory;
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
 
     private final String topic = "t" + UUID.randomUUID();
     private WeirClient client;
@@ -63,13 +65,16 @@ class LargeRecordTest {
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.format(directory, _ -> settingsBehindProxy(), "127.0.0.1");
-        cluster.startAll();
+        cluster =
+                TestCluster.builder(directory)
+                        .nodes(3)
+                        .settings(_ -> settingsBehindProxy())
+                        .start();
     }
 
     private static Map<String, String> settingsBehindProxy() {
-        int port = TestNode.freePort();
-        var link = new ThrottlingProxy(port);
+        int port = FreePorts.next();
+        var link = TcpProxy.withDeepQueueTo(port);
         LINKS.add(link);
         return Map.of(
                 "internal.listen.address", "127.0.0.1:" + port,
@@ -185,11 +190,10 @@ class LargeRecordTest {
     }
 
     private void awaitFullIsr() {
-        long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
-        while (client.admin().describeTopic(topic).partitions().getFirst().isr().size() < 3) {
-            assertThat(System.nanoTime() - deadlineNs).as("follower is in sync").isNegative();
-            LockSupport.parkNanos(20_000_000);
-        }
+        await("all followers are in sync")
+                .until(
+                        () -> client.admin().describeTopic(topic).partitions().getFirst().isr(),
+                        isr -> isr.size() >= 3);
     }
 
     private Receipt produce(WeirClient through, byte[] value) {

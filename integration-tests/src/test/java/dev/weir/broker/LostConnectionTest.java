@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -9,6 +10,7 @@ import ch.qos.logback.core.AppenderBase;
 
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,7 +32,7 @@ class LostConnectionTest {
 
     @Test
     void consumerLogsLostConnectionOnceAndReconnection() {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         var address = "127.0.0.1:" + port;
         var lines = new CopyOnWriteArrayList<String>();
         var appender =
@@ -54,7 +56,7 @@ class LostConnectionTest {
             assertThat(lines.getFirst())
                     .startsWith("WARN Cannot reach any node at " + address)
                     .contains("Connection refused");
-            try (var _ = TestNode.start(directory, Map.of("listen.address", address))) {
+            try (var _ = TestCluster.singleNode(directory, Map.of("listen.address", address))) {
                 pollUntil(consumer, lines, 2);
             }
             assertThat(lines.get(1)).isEqualTo("INFO Reconnected to " + address);
@@ -66,10 +68,15 @@ class LostConnectionTest {
 
     private static void pollUntil(
             dev.weir.client.Consumer consumer, List<String> lines, int count) {
-        long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
-        while (lines.size() < count) {
-            assertThat(System.nanoTime() - deadlineNs).as("lines: %s", lines).isNegative();
-            consumer.poll(Duration.ofMillis(20));
-        }
+        await(count + " lines")
+                .atMost(TIMEOUT)
+                .until(
+                        () -> {
+                            if (lines.size() < count) {
+                                consumer.poll(Duration.ofMillis(20));
+                            }
+                            return lines;
+                        },
+                        all -> all.size() >= count);
     }
 }

@@ -7,25 +7,25 @@ import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.Await;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
 /// Tests the loss and replacement of a data directory in a cluster of three real nodes with two
 /// data directories each.
+@Tag("long")
 class MultipleDirectoriesTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int PARTITIONS = 4;
 
     @TempDir private Path directory;
@@ -33,7 +33,7 @@ class MultipleDirectoriesTest {
     @Test
     void lostDirectoryTakesItsReplicasOfflineUntilItIsReplaced() throws Exception {
         var logDirs = directory.resolve("more-{id}").toString();
-        try (var cluster = ThreeNodeCluster.start(directory, Map.of("data.extra.dirs", logDirs));
+        try (var cluster = TestCluster.ofThree(directory, Map.of("data.extra.dirs", logDirs));
                 var client = WeirClient.connect("127.0.0.1:" + cluster.node(1).port())) {
             client.admin().createTopic(new NewTopic("orders", PARTITIONS, 3, Map.of()), false);
             await(() -> replicasInSync(client), 3 * PARTITIONS);
@@ -102,12 +102,6 @@ class MultipleDirectoriesTest {
     }
 
     private static void await(LongSupplier actual, long expected) {
-        long endNs = System.nanoTime() + TIMEOUT.toNanos();
-        while (actual.getAsLong() != expected) {
-            assertThat(System.nanoTime())
-                    .as("timed out waiting for the value %d", expected)
-                    .isLessThan(endNs);
-            LockSupport.parkNanos(20_000_000);
-        }
+        Await.await("the value " + expected).until(actual::getAsLong, value -> value == expected);
     }
 }

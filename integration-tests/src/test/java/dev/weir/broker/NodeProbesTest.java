@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.limits.NodeProbes;
+import dev.weir.testkit.FreePorts;
 
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
@@ -18,22 +20,20 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /// Tests [NodeProbes] over HTTP and gRPC.
 class NodeProbesTest {
 
     private final List<Integer> ports =
-            List.of(TestNode.freePort(), TestNode.freePort(), TestNode.freePort());
+            List.of(FreePorts.next(), FreePorts.next(), FreePorts.next());
 
     @Test
     void nodeThatWaitsForAMajorityIsLiveButNotReady(@TempDir Path directory) throws IOException {
         try (var cluster =
-                ThreeNodeCluster.format(
-                        directory,
-                        id -> Map.of("metrics.address", "127.0.0.1:" + ports.get(id - 1)),
-                        "127.0.0.1")) {
+                TestCluster.builder(directory)
+                        .nodes(3)
+                        .settings(id -> Map.of("metrics.address", "127.0.0.1:" + ports.get(id - 1)))
+                        .format()) {
             cluster.startWithoutWaiting(1);
 
             assertProbe(cluster, "startup", true);
@@ -47,20 +47,16 @@ class NodeProbesTest {
         }
     }
 
-    private static void awaitReadiness(ThreeNodeCluster cluster) {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (check(cluster, "readiness") != ServingStatus.SERVING) {
-            assertThat(deadlineNs - System.nanoTime()).as("time left for readiness").isPositive();
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
-        }
+    private static void awaitReadiness(TestCluster cluster) {
+        await("readiness").until(() -> check(cluster, "readiness") == ServingStatus.SERVING);
     }
 
-    private static ServingStatus check(ThreeNodeCluster cluster, String name) {
+    private static ServingStatus check(TestCluster cluster, String name) {
         var request = HealthCheckRequest.newBuilder().setService(name).build();
         return HealthGrpc.newBlockingStub(cluster.channel(1)).check(request).getStatus();
     }
 
-    private void assertProbe(ThreeNodeCluster cluster, String name, boolean succeeds)
+    private void assertProbe(TestCluster cluster, String name, boolean succeeds)
             throws IOException {
         var url = URI.create("http://127.0.0.1:" + ports.getFirst() + "/health/" + name).toURL();
         var connection = (HttpURLConnection) url.openConnection();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -20,14 +21,16 @@ import dev.weir.api.v1.TopicRef;
 
 import io.grpc.StatusRuntimeException;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
-import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
+import java.time.Duration;
+import java.util.OptionalLong;
 
 /// Tests a broker that is not a voter of the metadata quorum, in a cluster with three voters.
+@Tag("long")
 class ObserverBrokerTest {
 
     private static final int OBSERVER = 4;
@@ -36,8 +39,8 @@ class ObserverBrokerTest {
 
     @Test
     void observerServesAndSwitchesVoterWhenOneStops() {
-        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
-            cluster.startObserver(OBSERVER, directory);
+        try (var cluster = TestCluster.ofThree(directory)) {
+            cluster.startObserver(OBSERVER);
 
             // The observer forwards admin requests to the controller, and hosts replicas.
             var first = create(cluster, "before");
@@ -72,25 +75,30 @@ class ObserverBrokerTest {
     /// and `ALREADY_EXISTS` then counts as success.
     ///
     /// @return a metadata offset at which the topic exists
-    private static long createWhileLeadersChange(ThreeNodeCluster cluster, String name) {
-        while (true) {
-            try {
-                return create(cluster, name).getMetadataOffset();
-            } catch (StatusRuntimeException e) {
-                switch (e.getStatus().getCode()) {
-                    case ALREADY_EXISTS -> {
-                        return MetadataServiceGrpc.newBlockingStub(cluster.channel(OBSERVER))
-                                .listTopics(ListTopicsRequest.getDefaultInstance())
-                                .getMetadataOffset();
-                    }
-                    case ABORTED, UNAVAILABLE -> LockSupport.parkNanos(100_000_000);
-                    default -> throw e;
-                }
-            }
+    private static long createWhileLeadersChange(TestCluster cluster, String name) {
+        return await("topic " + name + " is created")
+                .pollInterval(Duration.ofMillis(100))
+                .until(() -> tryCreate(cluster, name), OptionalLong::isPresent)
+                .getAsLong();
+    }
+
+    private static OptionalLong tryCreate(TestCluster cluster, String name) {
+        try {
+            return OptionalLong.of(create(cluster, name).getMetadataOffset());
+        } catch (StatusRuntimeException e) {
+            return switch (e.getStatus().getCode()) {
+                case ALREADY_EXISTS ->
+                        OptionalLong.of(
+                                MetadataServiceGrpc.newBlockingStub(cluster.channel(OBSERVER))
+                                        .listTopics(ListTopicsRequest.getDefaultInstance())
+                                        .getMetadataOffset());
+                case ABORTED, UNAVAILABLE -> OptionalLong.empty();
+                default -> throw e;
+            };
         }
     }
 
-    private static CreateTopicResponse create(ThreeNodeCluster cluster, String name) {
+    private static CreateTopicResponse create(TestCluster cluster, String name) {
         int replicas = name.equals("before") ? 4 : 3;
         return AdminServiceGrpc.newBlockingStub(cluster.channel(OBSERVER))
                 .createTopic(
@@ -101,7 +109,7 @@ class ObserverBrokerTest {
                                 .build());
     }
 
-    private static void append(ThreeNodeCluster cluster, String topic) {
+    private static void append(TestCluster cluster, String topic) {
         var record = NewRecord.newBuilder().setValue(ByteString.copyFromUtf8("v"));
         var appended =
                 ProduceServiceGrpc.newBlockingStub(cluster.channel(OBSERVER))

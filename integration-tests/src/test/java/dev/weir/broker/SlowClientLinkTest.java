@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ConnectionConfig;
@@ -15,6 +16,7 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
 import dev.weir.client.net.LargeHttp2Frames;
 import dev.weir.client.net.NodeAddress;
+import dev.weir.testkit.TcpProxy;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -44,6 +46,7 @@ import java.util.function.Function;
 
 /// Tests the Java client over a throttled link on which one record takes several seconds. The
 /// client's liveness probes and any new connections are queued behind that record.
+@Tag("long")
 class SlowClientLinkTest {
 
     private static final int RECORD_BYTES = 500_000;
@@ -61,13 +64,13 @@ class SlowClientLinkTest {
     private static WeirClient direct;
 
     private final String topic = "t" + UUID.randomUUID();
-    private final ThrottlingProxy link = new ThrottlingProxy(node.node().port());
+    private final TcpProxy link = TcpProxy.withDeepQueueTo(node.node().port());
     private final WeirClient client = connect(link.address());
 
     @BeforeAll
     static void startNode() {
         // The node's keepalive timeout is this session timeout minus 11 s.
-        node = TestNode.start(directory, Map.of("group.session.timeout.ms", "13000"));
+        node = TestCluster.singleNode(directory, Map.of("group.session.timeout.ms", "13000"));
         direct = connect("127.0.0.1:" + node.node().port());
     }
 
@@ -105,13 +108,11 @@ class SlowClientLinkTest {
     }
 
     @Test
-    @Tag("long")
     void keepaliveToleratesUploadLongerThanItsTimeout() throws IOException {
         upload(VERY_SLOW_BYTES_PER_S);
     }
 
     @Test
-    @Tag("long")
     void keepaliveToleratesDownloadLongerThanItsTimeout() throws IOException {
         download(VERY_SLOW_BYTES_PER_S);
     }
@@ -122,7 +123,6 @@ class SlowClientLinkTest {
     }
 
     @Test
-    @Tag("long")
     void groupMemberKeepsItsStreamWhenSlowDownloadStallsAtProbeDeadline() {
         var probes = new AtomicInteger();
 
@@ -207,14 +207,10 @@ class SlowClientLinkTest {
     }
 
     private static ConsumerRecord next(Function<Duration, List<ConsumerRecord>> poll) {
-        long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
-        while (System.nanoTime() - deadlineNs < 0) {
-            var records = poll.apply(Duration.ofMillis(100));
-            if (!records.isEmpty()) {
-                return records.getFirst();
-            }
-        }
-        throw new AssertionError("no record within " + TIMEOUT);
+        return await("a record")
+                .atMost(TIMEOUT)
+                .until(() -> poll.apply(Duration.ofMillis(100)), records -> !records.isEmpty())
+                .getFirst();
     }
 
     private static WeirClient connect(String address) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.DescribeClusterRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.testkit.Await;
+import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -15,11 +17,10 @@ import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /// Blocks the event loops of the controller's node while its Raft threads keep running.
@@ -28,13 +29,12 @@ class StalledEventLoopsTest {
 
     @Test
     void controllerStepsDownAndFailsItsHealthCheck(@TempDir Path directory) {
-        var ports = List.of(TestNode.freePort(), TestNode.freePort(), TestNode.freePort());
+        var ports = List.of(FreePorts.next(), FreePorts.next(), FreePorts.next());
         try (var cluster =
-                ThreeNodeCluster.format(
-                        directory,
-                        id -> Map.of("metrics.address", "127.0.0.1:" + ports.get(id - 1)),
-                        "127.0.0.1")) {
-            cluster.startAll();
+                TestCluster.builder(directory)
+                        .nodes(3)
+                        .settings(id -> Map.of("metrics.address", "127.0.0.1:" + ports.get(id - 1)))
+                        .start()) {
             await("a controller", () -> controller(cluster, 1) > 0);
             int stalled = Math.max(1, controller(cluster, 1));
             int other = stalled % 3 + 1;
@@ -65,7 +65,7 @@ class StalledEventLoopsTest {
     }
 
     /// Returns the id of the controller as one node sees it, or 0.
-    private static int controller(ThreeNodeCluster cluster, int nodeId) {
+    private static int controller(TestCluster cluster, int nodeId) {
         return MetadataServiceGrpc.newBlockingStub(cluster.channel(nodeId))
                 .describeCluster(DescribeClusterRequest.getDefaultInstance())
                 .getControllerId();
@@ -89,10 +89,9 @@ class StalledEventLoopsTest {
     }
 
     private static void await(String description, BooleanSupplier condition) {
-        long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
-        while (!condition.getAsBoolean()) {
-            assertThat(endNs - System.nanoTime()).as("time left for %s", description).isPositive();
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
-        }
+        Await.await(description)
+                .atMost(Duration.ofSeconds(90))
+                .pollInterval(Duration.ofMillis(100))
+                .until(condition::getAsBoolean);
     }
 }

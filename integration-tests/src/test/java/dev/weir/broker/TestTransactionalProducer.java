@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -22,12 +23,11 @@ import dev.weir.replica.core.ProducerIdentity;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /// A transactional producer that calls one node's [TransactionService] directly, and appends its
 /// batches through that node's gRPC API. It never aborts by itself. Not thread-safe.
@@ -66,18 +66,9 @@ public final class TestTransactionalProducer {
     /// Repeats an assertion until it holds, for at most 30 seconds. A failed gRPC call is repeated
     /// too.
     public static void eventually(Runnable assertion) {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (true) {
-            try {
-                assertion.run();
-                return;
-            } catch (AssertionError | StatusRuntimeException e) {
-                if (System.nanoTime() > deadlineNs) {
-                    throw e;
-                }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
-            }
-        }
+        await().atMost(Duration.ofSeconds(30))
+                .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+                .untilAsserted(assertion::run);
     }
 
     public String id() {

@@ -21,6 +21,7 @@ import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.record.Murmur2;
+import dev.weir.testkit.Await;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
@@ -58,7 +59,7 @@ class TopicChangesTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        node = TestNode.start(directory, Map.of("stream.idle.ms", "1000"));
+        node = TestCluster.singleNode(directory, Map.of("stream.idle.ms", "1000"));
         client = WeirClient.connect("127.0.0.1:" + node.node().port());
         admin = client.admin();
     }
@@ -328,10 +329,6 @@ class TopicChangesTest {
     }
 
     private static void await(BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).isLessThan(deadlineNs);
-            Thread.onSpinWait();
-        }
+        Await.await().atMost(TIMEOUT).until(condition::getAsBoolean);
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -63,9 +64,9 @@ class WrongClusterTest {
 
     @BeforeAll
     static void start() {
-        other = TestNode.start(directory.resolve("other"), Map.of());
+        other = TestCluster.singleNode(directory.resolve("other"));
         intended =
-                TestNode.start(
+                TestCluster.singleNode(
                         directory.resolve("asked"), Map.of("advertised.address", address(other)));
     }
 
@@ -194,21 +195,16 @@ class WrongClusterTest {
     }
 
     private static List<ConsumerRecord> poll(Consumer consumer) {
-        long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
-        while (System.nanoTime() - deadlineNs < 0) {
-            var records = consumer.poll(Duration.ofMillis(200));
-            if (!records.isEmpty()) {
-                return records;
-            }
-        }
-        return List.of();
+        return await("a record")
+                .atMost(TIMEOUT)
+                .until(() -> consumer.poll(Duration.ofMillis(200)), records -> !records.isEmpty());
     }
 
     @Test
     void usesBootstrapNodeWhenAdvertisedAddressIsUnresponsive() throws Exception {
         try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
                 var node =
-                        TestNode.start(
+                        TestCluster.singleNode(
                                 directory.resolve("silent"),
                                 Map.of(
                                         "advertised.address",

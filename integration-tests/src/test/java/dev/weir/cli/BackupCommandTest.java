@@ -5,6 +5,7 @@ import static dev.weir.cli.KafkaTopicFixture.dump;
 import static dev.weir.cli.KafkaTopicFixture.produce;
 import static dev.weir.cli.KafkaTopicFixture.record;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,6 +18,7 @@ import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.ProduceServiceGrpc;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.config.HostPort;
 import dev.weir.cli.backup.BackupDirectory;
@@ -43,6 +45,7 @@ import dev.weir.client.net.ClusterIdHeader;
 import dev.weir.log.checkpoint.ChecksummedFrame;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
+import dev.weir.testkit.TcpProxy;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -75,8 +78,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -100,10 +101,10 @@ class BackupCommandTest {
     @BeforeAll
     static void start() {
         sourceNode =
-                TestNode.start(
+                TestCluster.singleNode(
                         nodes.resolve("source"), Map.of("log.retention.check.interval.ms", "100"));
         targetNode =
-                TestNode.start(
+                TestCluster.singleNode(
                         nodes.resolve("target"), Map.of("log.retention.check.interval.ms", "100"));
         from = "127.0.0.1:" + sourceNode.node().port();
         to = "127.0.0.1:" + targetNode.node().port();
@@ -176,14 +177,6 @@ class BackupCommandTest {
         assertThat(target.admin().listTopics(false)).isEqualTo(before);
     }
 
-    private static void await(BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime() - deadlineNs).as("timed out").isNegative();
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
-        }
-    }
-
     private List<Path> segments() throws IOException {
         try (var files = Files.list(backup.resolve("segments"))) {
             return files.toList();
@@ -225,12 +218,13 @@ class BackupCommandTest {
                 .anyMatch(each -> each.value().equals("9000"));
         try (var consumer = target.consumer(ConsumerConfig.of("half", "seven"))) {
             var offsets = new ArrayList<Long>();
-            await(
-                    () -> {
-                        consumer.poll(Duration.ofMillis(50))
-                                .forEach(each -> offsets.add(each.offset()));
-                        return !offsets.isEmpty();
-                    });
+            await()
+                    .until(
+                            () -> {
+                                consumer.poll(Duration.ofMillis(50))
+                                        .forEach(each -> offsets.add(each.offset()));
+                                return !offsets.isEmpty();
+                            });
             assertThat(offsets).startsWith(50L);
         }
     }
@@ -420,11 +414,12 @@ class BackupCommandTest {
         fill("table", 0, 10, 10);
         create("--topic table").succeeded();
         produce(from, "none", 1, _ -> new ProducerRecord<>("table", 0, "k7".getBytes(UTF_8), null));
-        await(
-                () -> {
-                    produce(from, "none", 12, i -> record("table", 0, i % 3, 100_000));
-                    return dump(from, "table").stream().noneMatch(line -> line.contains("'k7'"));
-                });
+        await()
+                .until(
+                        () -> {
+                            produce(from, "none", 12, i -> record("table", 0, i % 3, 100_000));
+                            return dump(from, "table").stream().noneMatch(line -> line.contains("'k7'"));
+                        });
         // Stop compaction from changing the source during the comparison.
         source.admin()
                 .alterTopic(
@@ -450,7 +445,9 @@ class BackupCommandTest {
                         "shrunk",
                         new TopicChange(0, Map.of("cleanup.policy", "compact"), List.of()),
                         AlterMode.ALLOW_DELETION);
-        await(() -> source.admin().describeReplicas("shrunk").getFirst().sizeBytes() < 2_500_000);
+        await()
+                .until(
+                        () -> source.admin().describeReplicas("shrunk").getFirst().sizeBytes() < 2_500_000);
 
         var second = create("--topic shrunk --output json");
 
@@ -460,7 +457,7 @@ class BackupCommandTest {
 
     /// Backs up a topic, and runs `change` after about 1 MB has been copied.
     private CliRunResult createWhile(String topic, Runnable change) throws Exception {
-        try (var proxy = new PausingProxy(sourceNode.node().port(), 1_000_000)) {
+        try (var proxy = TcpProxy.to(sourceNode.node().port()).holdAfter(1_000_000)) {
             var result =
                     CompletableFuture.supplyAsync(
                             () ->
@@ -469,10 +466,10 @@ class BackupCommandTest {
                                                     + backup
                                                     + " --topic "
                                                     + topic
-                                                    + proxy.options()));
-            proxy.paused().get(1, TimeUnit.MINUTES);
+                                                    + via(proxy)));
+            proxy.held().get(1, TimeUnit.MINUTES);
             change.run();
-            proxy.resume();
+            proxy.release();
             return result.get();
         }
     }
@@ -485,13 +482,14 @@ class BackupCommandTest {
         createWhile(
                         "hot",
                         () ->
-                                await(
-                                        () -> {
-                                            fill("hot", 0, 60, 100_000);
-                                            return dump(from, "hot").stream()
-                                                    .noneMatch(
-                                                            line -> line.startsWith("0@000000058"));
-                                        }))
+                                await()
+                                        .until(
+                                                () -> {
+                                                    fill("hot", 0, 60, 100_000);
+                                                    return dump(from, "hot").stream()
+                                                            .noneMatch(
+                                                                    line -> line.startsWith("0@000000058"));
+                                                }))
                 .succeeded();
         restore("").succeeded();
 
@@ -556,13 +554,14 @@ class BackupCommandTest {
         target.admin().deleteTopic("busy");
         target.admin().createTopic(new NewTopic("busy", 1, 1, Map.of("segment.ms", "5000")), false);
         try (var _ = target.consumer(ConsumerConfig.of("active", "busy"))) {
-            await(
-                    () ->
-                            target.admin().listGroups().stream()
-                                    .anyMatch(
-                                            each ->
-                                                    each.groupId().equals("active")
-                                                            && each.memberCount() > 0));
+            await()
+                    .until(
+                            () ->
+                                    target.admin().listGroups().stream()
+                                            .anyMatch(
+                                                    each ->
+                                                            each.groupId().equals("active")
+                                                                    && each.memberCount() > 0));
             assertRefused(() -> restore(""), "group active has 1 active member");
         }
         restore("").succeeded();
@@ -648,10 +647,10 @@ class BackupCommandTest {
         create("--topic killed").succeeded();
         fill("killed", 0, 160, 100_000);
 
-        try (var proxy = new PausingProxy(sourceNode.node().port(), 12_000_000)) {
-            var process = spawn("backup create " + backup + " --topic killed" + proxy.options());
+        try (var proxy = TcpProxy.to(sourceNode.node().port()).holdAfter(12_000_000)) {
+            var process = spawn("backup create " + backup + " --topic killed" + via(proxy));
             try {
-                await(this::hasCheckpointedMegabytes);
+                await().until(this::hasCheckpointedMegabytes);
                 assertRefused(() -> create("--topic killed"), "is in use by another");
                 assertRefused(() -> restore(""), "is in use by another");
             } finally {
@@ -662,11 +661,11 @@ class BackupCommandTest {
         assertThat(number(create("--topic killed --output json"), "copiedBytes"))
                 .isBetween(1L, 8_000_000L);
 
-        try (var proxy = new PausingProxy(targetNode.node().port(), 9_000_000)) {
-            var process = spawn("backup restore " + backup + proxy.options());
+        try (var proxy = TcpProxy.to(targetNode.node().port()).holdAfter(9_000_000)) {
+            var process = spawn("backup restore " + backup + via(proxy));
             try {
-                proxy.paused().get(1, TimeUnit.MINUTES);
-                await(() -> endOffset(target, "killed") > 50);
+                proxy.held().get(1, TimeUnit.MINUTES);
+                await().until(() -> endOffset(target, "killed") > 50);
             } finally {
                 process.destroyForcibly().waitFor();
             }
@@ -775,7 +774,7 @@ class BackupCommandTest {
                         SourceClientConfig.read(List.of(HostPort.parse(from)), null), target)) {
             migration.start(migration.plan("live"::equals));
             fill("live", 0, 50, 20);
-            await(() -> endOffset(target, "live") == 100);
+            await().until(() -> endOffset(target, "live") == 100);
         }
         source.admin().alterGroupOffsets("live", Map.of(first, 60L));
 
@@ -790,5 +789,10 @@ class BackupCommandTest {
         assertThat(cutover.succeeded()).contains("records compared and equal: 90");
         assertRestored("live");
         assertThat(committed(target, "live")).isEqualTo(committed(source, "live"));
+    }
+
+    /// Returns the options with which a command connects only through the proxy.
+    private static String via(TcpProxy proxy) {
+        return " --via-bootstrap --bootstrap " + proxy.address();
     }
 }

@@ -7,13 +7,14 @@ import static dev.weir.cli.KafkaTopicFixture.record;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
 import dev.weir.client.NewTopic;
 import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.TcpProxy;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,13 +36,13 @@ import java.util.function.Supplier;
 @Timeout(180)
 class BackupFailoverTest {
     @TempDir private static Path nodes;
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
 
     @TempDir private Path backup;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(nodes, Map.of());
+        cluster = TestCluster.ofThree(nodes);
     }
 
     @AfterAll
@@ -70,12 +71,12 @@ class BackupFailoverTest {
 
     /// Runs a command through a node that is not the leader, and stops the leader in the middle.
     private static void runWhileLeaderStops(String command, int leader) throws Exception {
-        try (var proxy = new PausingProxy(cluster.node(leader % 3 + 1).port(), 2_000_000)) {
+        try (var proxy = TcpProxy.to(cluster.node(leader % 3 + 1).port()).holdAfter(2_000_000)) {
             var result =
-                    CompletableFuture.supplyAsync(() -> CliRunResult.of(command + proxy.options()));
-            proxy.paused().get(1, TimeUnit.MINUTES);
+                    CompletableFuture.supplyAsync(() -> CliRunResult.of(command + via(proxy)));
+            proxy.held().get(1, TimeUnit.MINUTES);
             cluster.stop(leader);
-            proxy.resume();
+            proxy.release();
             assertThat(result.get().err()).doesNotContain("warning");
             result.get().succeeded();
         } finally {
@@ -109,11 +110,11 @@ class BackupFailoverTest {
 
     /// Runs a command, and reassigns the only replica of `moving` to another node in the middle.
     private static void runWhileReplicaIsReassigned(String command) throws Exception {
-        try (var proxy = new PausingProxy(cluster.node(1).port(), 1_000_000);
+        try (var proxy = TcpProxy.to(cluster.node(1).port()).holdAfter(1_000_000);
                 var client = WeirClient.connect(address(1))) {
             var result =
-                    CompletableFuture.supplyAsync(() -> CliRunResult.of(command + proxy.options()));
-            proxy.paused().get(1, TimeUnit.MINUTES);
+                    CompletableFuture.supplyAsync(() -> CliRunResult.of(command + via(proxy)));
+            proxy.held().get(1, TimeUnit.MINUTES);
             Supplier<List<Integer>> replicas =
                     () -> client.admin().describeTopic("moving").partitions().getFirst().replicas();
             var target = List.of(replicas.get().getFirst() % 3 + 1);
@@ -123,7 +124,7 @@ class BackupFailoverTest {
             CliRunResult.await(
                     () -> CliRunResult.of("topic list --bootstrap " + address(1)),
                     _ -> replicas.get().equals(target));
-            proxy.resume();
+            proxy.release();
             assertThat(result.get().err()).doesNotContain("warning");
             result.get().succeeded();
         }
@@ -209,5 +210,10 @@ class BackupFailoverTest {
         } catch (ClientException _) {
             return false;
         }
+    }
+
+    /// Returns the options with which a command connects only through the proxy.
+    private static String via(TcpProxy proxy) {
+        return " --via-bootstrap --bootstrap " + proxy.address();
     }
 }

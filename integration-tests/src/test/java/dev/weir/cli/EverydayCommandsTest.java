@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
@@ -24,7 +26,6 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +45,7 @@ class EverydayCommandsTest {
 
     @BeforeAll
     static void start() {
-        node = TestNode.start(directory.resolve("node"), Map.of());
+        node = TestCluster.singleNode(directory.resolve("node"));
     }
 
     @AfterAll
@@ -173,13 +174,14 @@ class EverydayCommandsTest {
         var expected = isDiskNearlyFull ? "(?s)degraded.*DISK_NEARLY_FULL.*" : "(?s)healthy: .*";
 
         // An overloaded machine can cause temporary findings that do not prevent readiness.
-        long endNs = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-        do {
-            out.getBuffer().setLength(0);
-            assertThat(run("cluster", "health", "--wait")).isZero();
-        } while (!out.toString().matches(expected) && System.nanoTime() - endNs < 0);
-
-        assertThat(out.toString()).matches(expected);
+        await("a report without temporary findings")
+                .until(
+                        () -> {
+                            out.getBuffer().setLength(0);
+                            assertThat(run("cluster", "health", "--wait")).isZero();
+                            return out.toString();
+                        },
+                        report -> report.matches(expected));
     }
 
     @Test

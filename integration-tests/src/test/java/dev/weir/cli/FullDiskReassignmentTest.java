@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import static dev.weir.testkit.Await.repeatUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -11,7 +12,7 @@ import dev.weir.api.v1.NewRecord;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.RecordSet;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.TestNode;
+import dev.weir.broker.TestCluster;
 import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 import dev.weir.log.sim.SimulatedDisk;
@@ -26,32 +27,35 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 
 /// Tests a reassignment to a new node after the disks of all original replicas have filled up.
 @Tag("long")
 class FullDiskReassignmentTest {
     private final List<SimulatedDisk> disks =
             List.of(new SimulatedDisk(), new SimulatedDisk(), new SimulatedDisk());
-    private final List<TestNode> nodes = new ArrayList<>();
+    private TestCluster cluster;
 
     @AfterEach
     void stop() {
         disks.forEach(disk -> disk.limitTo(Long.MAX_VALUE));
-        nodes.reversed().forEach(TestNode::close);
+        cluster.close();
     }
 
     @Test
     void reportNamesTheReplicaToKeepAndThatTargetCompletes(@TempDir Path directory) {
-
-        disks.forEach(disk -> start(disk, directory));
+        var newDisk = new SimulatedDisk();
+        cluster =
+                TestCluster.builder(directory)
+                        .disks(id -> id == 4 ? newDisk : disks.get(id - 1))
+                        .start();
+        cluster.startObserver(2);
+        cluster.startObserver(3);
         run("topic create orders --partitions 1 --replication-factor 3").succeeded();
         run("cluster reassign orders --partition 0 --to 1,2,3 --wait").succeeded();
         try (var client = WeirClient.connect(bootstrap())) {
             fillOneAfterAnother(client);
-            start(new SimulatedDisk(), directory);
+            cluster.startObserver(4);
 
             run("cluster reassign orders --partition 0 --to 1,2,4").succeeded();
             CliRunResult.await(
@@ -69,16 +73,17 @@ class FullDiskReassignmentTest {
 
     /// Fills the disks in the order of their nodes, which leaves node 3 alone in the ISR.
     private void fillOneAfterAnother(WeirClient client) {
-        for (int id = 1; id <= disks.size(); id++) {
-            disks.get(id - 1).limitTo(0);
-            long startNs = System.nanoTime();
-            while (id < disks.size()
-                    ? partition(client).isr().contains(id)
-                    : !isRejectedAsFull(id)) {
-                isRejectedAsFull(partition(client).isr().getFirst());
-                assertThat(Duration.ofNanos(System.nanoTime() - startNs))
-                        .isLessThan(Duration.ofSeconds(30));
-            }
+        for (int i = 0; i < disks.size(); i++) {
+            int id = i + 1;
+            disks.get(i).limitTo(0);
+            repeatUntil(
+                    "the disk of node " + id + " counts as full",
+                    Duration.ofSeconds(30),
+                    () ->
+                            id < disks.size()
+                                    ? !partition(client).isr().contains(id)
+                                    : isRejectedAsFull(id),
+                    () -> isRejectedAsFull(partition(client).isr().getFirst()));
         }
     }
 
@@ -91,7 +96,7 @@ class FullDiskReassignmentTest {
                         .setAcks(Acks.ACKS_LEADER)
                         .setRecords(RecordSet.newBuilder().addRecords(record));
         try {
-            ProduceServiceGrpc.newBlockingStub(nodes.get(nodeId - 1).channel())
+            ProduceServiceGrpc.newBlockingStub(cluster.channel(nodeId))
                     .append(request.build());
             return false;
         } catch (StatusRuntimeException e) {
@@ -103,21 +108,8 @@ class FullDiskReassignmentTest {
         return client.admin().describeTopic("orders").partitions().getFirst();
     }
 
-    private void start(SimulatedDisk disk, Path directory) {
-        int id = nodes.size() + 1;
-        var settings = new TreeMap<String, String>();
-        if (id > 1) {
-            var first = nodes.getFirst().config();
-            settings.put("cluster.id", first.clusterId().toString());
-            settings.put("node.id", String.valueOf(id));
-
-            settings.put("cluster.bootstrap", first.internalListenAddress().toString());
-        }
-        nodes.add(TestNode.startOn(disk, directory.resolve("node-" + id), settings));
-    }
-
     private String bootstrap() {
-        return "127.0.0.1:" + nodes.getFirst().node().port();
+        return cluster.member(1).address();
     }
 
     private CliRunResult run(String line) {

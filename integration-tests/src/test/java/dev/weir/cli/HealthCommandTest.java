@@ -3,10 +3,11 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
+import dev.weir.testkit.Await;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,7 +23,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -45,14 +45,7 @@ class HealthCommandTest {
     }
 
     private static <T> T await(Supplier<T> query, Predicate<T> condition) {
-        long endNs = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-        var result = query.get();
-        while (!condition.test(result) && System.nanoTime() - endNs < 0) {
-            LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
-            result = query.get();
-        }
-        assertThat(result).matches(condition);
-        return result;
+        return Await.await().pollInterval(Duration.ofMillis(100)).until(query::get, condition);
     }
 
     private static Result awaitHealth(int port, String... parts) {
@@ -61,7 +54,7 @@ class HealthCommandTest {
                 result -> Arrays.stream(parts).allMatch(result.out::contains));
     }
 
-    private static void awaitMetrics(ThreeNodeCluster cluster, List<Integer> ids, String... lines) {
+    private static void awaitMetrics(TestCluster cluster, List<Integer> ids, String... lines) {
         await(
                 () ->
                         ids.stream()
@@ -74,7 +67,7 @@ class HealthCommandTest {
     @Test
     @Tag("long")
     void allViewsFollowProblemsStoppedNodesAndALostMajority(@TempDir Path directory) {
-        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
+        try (var cluster = TestCluster.ofThree(directory)) {
             cluster.createTopic("orders", 3);
             int port = cluster.node(1).port();
             assertThat(awaitHealth(port, "\"status\":\"healthy\"").exitCode).isZero();
@@ -125,9 +118,8 @@ class HealthCommandTest {
     @Test
     @Tag("long")
     void nodeThatOthersCannotReachReportsItsOwnAddress(@TempDir Path directory) {
-        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
-            cluster.startObserver(
-                    4, directory, Map.of("internal.advertised.address", "127.0.0.1:1"));
+        try (var cluster = TestCluster.ofThree(directory)) {
+            cluster.startObserver(4, Map.of("internal.advertised.address", "127.0.0.1:1"));
 
             awaitHealth(
                     cluster.node(4).port(),

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -33,8 +34,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -45,16 +44,15 @@ import java.util.stream.Stream;
 @Tag("long")
 class MissingSegmentsTest {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int RECORDS = 35;
 
     @TempDir private Path directory;
-    private ThreeNodeCluster cluster;
+    private TestCluster cluster;
     private WeirClient client;
 
     @BeforeEach
     void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of("log.scrub.bytes.per.second", "0"));
+        cluster = TestCluster.ofThree(directory, Map.of("log.scrub.bytes.per.second", "0"));
         client = WeirClient.connect(bootstrap());
     }
 
@@ -83,12 +81,15 @@ class MissingSegmentsTest {
         client.close();
         client = WeirClient.connect(bootstrap());
 
-        await(() -> state("refilled").isr().size() == 3 && read("refilled").equals(offsets(0, 0)));
+        await()
+                .until(
+                        () -> state("refilled").isr().size() == 3 && read("refilled").equals(offsets(0, 0)));
         for (var topic : topics.subList(1, topics.size())) {
-            await(
-                    () ->
-                            state(topic).leader().isEmpty()
-                                    && weir("topic", "salvage", topic).contains("can be salvaged"));
+            await()
+                    .until(
+                            () ->
+                                    state(topic).leader().isEmpty()
+                                            && weir("topic", "salvage", topic).contains("can be salvaged"));
         }
         assertThat(weir("explain", "partition", "oldest", "0"))
                 .contains("weir topic salvage oldest");
@@ -112,8 +113,8 @@ class MissingSegmentsTest {
 
     private void assertSalvaged(String topic, String report, List<Long> intact, long nextOffset) {
         assertThat(weir("topic", "salvage", topic, "--execute")).contains("was salvaged", report);
-        await(() -> state(topic).isr().size() == 3);
-        await(() -> state(topic).highWatermark().orElse(0) == nextOffset);
+        await().until(() -> state(topic).isr().size() == 3);
+        await().until(() -> state(topic).highWatermark().orElse(0) == nextOffset);
         assertThat(read(topic)).isEqualTo(intact);
         send(topic, 1);
         var expected = Stream.concat(intact.stream(), Stream.of(nextOffset)).toList();
@@ -139,11 +140,11 @@ class MissingSegmentsTest {
         }
         Files.write(emptied, new byte[0]);
 
-        await(() -> deleted.stream().allMatch(Files::exists));
-        await(() -> emptied.toFile().length() > 1_000_000);
+        await().until(() -> deleted.stream().allMatch(Files::exists));
+        await().until(() -> emptied.toFile().length() > 1_000_000);
         for (var topic : List.of("single", "everywhere", "truncated")) {
             send(topic, 1);
-            await(() -> state(topic).isr().size() == state(topic).replicas().size());
+            await().until(() -> state(topic).isr().size() == state(topic).replicas().size());
             assertThat(read(topic))
                     .containsExactlyElementsOf(LongStream.rangeClosed(0, RECORDS).boxed().toList());
         }
@@ -166,7 +167,7 @@ class MissingSegmentsTest {
                 Path.of(
                         id.replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5")
                                 + "-0");
-        await(() -> state(topic).isr().size() == replicas);
+        await().until(() -> state(topic).isr().size() == replicas);
         return name;
     }
 
@@ -193,11 +194,12 @@ class MissingSegmentsTest {
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             long end = reader.offsetFor(partition, StartPosition.LATEST);
             reader.assign(partition, StartPosition.at(0));
-            await(
-                    () -> {
-                        reader.poll(Duration.ofMillis(100)).forEach(it -> offsets.add(it.offset()));
-                        return reader.position(partition).orElse(0) >= end;
-                    });
+            await()
+                    .until(
+                            () -> {
+                                reader.poll(Duration.ofMillis(100)).forEach(it -> offsets.add(it.offset()));
+                                return reader.position(partition).orElse(0) >= end;
+                            });
         }
         return offsets;
     }
@@ -213,12 +215,13 @@ class MissingSegmentsTest {
                         config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             consumer.assign(List.of(partition));
             consumer.seek(partition, 0);
-            await(
-                    () -> {
-                        consumer.poll(Duration.ofMillis(100))
-                                .forEach(it -> offsets.add(it.offset()));
-                        return offsets.size() >= count;
-                    });
+            await()
+                    .until(
+                            () -> {
+                                consumer.poll(Duration.ofMillis(100))
+                                        .forEach(it -> offsets.add(it.offset()));
+                                return offsets.size() >= count;
+                            });
         }
         return offsets;
     }
@@ -245,15 +248,5 @@ class MissingSegmentsTest {
         return IntStream.rangeClosed(1, 3)
                 .mapToObj(id -> "127.0.0.1:" + cluster.node(id).port())
                 .collect(Collectors.joining(","));
-    }
-
-    private static void await(BooleanSupplier condition) {
-        long endNs = System.nanoTime() + TIMEOUT.toNanos();
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime())
-                    .as("timed out waiting for the condition")
-                    .isLessThan(endNs);
-            LockSupport.parkNanos(50_000_000);
-        }
     }
 }

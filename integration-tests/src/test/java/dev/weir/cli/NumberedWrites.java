@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ConnectionConfig;
@@ -130,17 +131,15 @@ final class NumberedWrites implements AutoCloseable {
     void awaitProgress() {
         var goals = new HashMap<Writer, Integer>();
         writers.forEach(writer -> goals.put(writer, writer.written.get() + 2 * PARTITIONS));
-        long deadlineNs = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
         goals.forEach(
-                (writer, goal) -> {
-                    while (writer.written.get() < goal) {
-                        writer.ended.getNow(null);
-                        assertThat(System.nanoTime() - deadlineNs)
-                                .as("producer %d", writer.id)
-                                .isNegative();
-                        LockSupport.parkNanos(PAUSE_NS);
-                    }
-                });
+                (writer, goal) ->
+                        await("progress of producer " + writer.id)
+                                .until(
+                                        () -> {
+                                            // Throws if the producer has failed.
+                                            writer.ended.getNow(null);
+                                            return writer.written.get() >= goal;
+                                        }));
     }
 
     /// Stops all producers, and checks the topic.

@@ -3,9 +3,11 @@ package dev.weir.cli;
 
 import static dev.weir.cli.KafkaTopicFixture.dump;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.config.HostPort;
 import dev.weir.cli.copy.GroupOffsets;
@@ -58,9 +60,9 @@ class TransactionToolsTest {
     @BeforeAll
     static void start() {
         sourceNode =
-                TestNode.start(
+                TestCluster.singleNode(
                         nodes.resolve("source"), Map.of("log.retention.check.interval.ms", "100"));
-        targetNode = TestNode.start(nodes.resolve("target"), Map.of());
+        targetNode = TestCluster.singleNode(nodes.resolve("target"));
         from = "127.0.0.1:" + sourceNode.node().port();
         to = "127.0.0.1:" + targetNode.node().port();
         source = WeirClient.connect(from);
@@ -207,9 +209,7 @@ class TransactionToolsTest {
                                         .manualCommit()
                                         .build())) {
             migration.start(migration.plan("migrated"::equals));
-            while (offsets(to, "migrated").isEmpty()) {
-                // Each attempt waits for a consumer.
-            }
+            await("the offsets are copied").until(() -> !offsets(to, "migrated").isEmpty());
             migration.stop();
             while (consumer.assignment().isEmpty()) {
                 consumer.poll(Duration.ofMillis(20));

@@ -5,6 +5,8 @@ import static dev.weir.differential.JsonTreeUtils.object;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 
+import dev.weir.testkit.Await;
+
 import org.apache.kafka.common.protocol.ApiKeys;
 
 import java.io.DataInputStream;
@@ -18,8 +20,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /// A client for one broker, Kafka or Weir, that holds the connections and the [SymbolTable] of one
@@ -102,13 +102,7 @@ final class BrokerClient implements AutoCloseable {
 
     /// Polls until the condition holds.
     void await(String description, BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
-        for (long pauseMs = 1; !condition.getAsBoolean(); pauseMs = Math.min(2 * pauseMs, 50)) {
-            if (System.nanoTime() - deadlineNs > 0) {
-                throw new AssertionError(address + " timed out waiting for " + description);
-            }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMs));
-        }
+        Await.await(description + " on " + address).atMost(TIMEOUT).until(condition::getAsBoolean);
     }
 
     private Socket connect() {

@@ -7,9 +7,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 
+import dev.weir.testkit.FreePorts;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,13 +34,8 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
 
     /// Starts Kafka from the test class path. It may not accept connections yet.
     InetSocketAddress startKafka() throws IOException, InterruptedException {
-        int port;
-        int controllerPort;
-        try (var first = new ServerSocket(0);
-                var second = new ServerSocket(0)) {
-            port = first.getLocalPort();
-            controllerPort = second.getLocalPort();
-        }
+        int port = FreePorts.next();
+        int controllerPort = FreePorts.next();
         var properties = directory.resolve("kafka.properties");
         Files.writeString(
                 properties,

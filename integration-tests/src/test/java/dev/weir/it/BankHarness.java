@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ProducerConfig;
@@ -111,7 +112,9 @@ final class BankHarness {
             isSending = false;
             int transfers = sender.join();
             awaitLedger("all transfers", 2 * transfers);
-            AwaitCondition.until("no transaction is open", CATCH_UP_TIMEOUT, this::isNothingOpen);
+            awaitCluster("no transaction is open")
+                    .atMost(CATCH_UP_TIMEOUT)
+                    .until(this::isNothingOpen);
             isReading = false;
             reading.join();
             observed.assertComplete(transfers, "the reader");
@@ -198,14 +201,14 @@ final class BankHarness {
     }
 
     private void awaitLedger(String description, int size) {
-        AwaitCondition.until(
-                description + " are in the ledger",
-                CATCH_UP_TIMEOUT,
-                () -> {
-                    reading.getNow(null);
-                    workers.forEach(JavaProcess::assertAlive);
-                    return observed.size() >= size;
-                });
+        awaitCluster(description + " are in the ledger")
+                .atMost(CATCH_UP_TIMEOUT)
+                .until(
+                        () -> {
+                            reading.getNow(null);
+                            workers.forEach(JavaProcess::assertAlive);
+                            return observed.size() >= size;
+                        });
     }
 
     /// Asks every partition of every topic, including those that a worker has created.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.HealthStatus;
@@ -12,6 +13,7 @@ import dev.weir.it.ClientHistoryChecker.Invariant;
 import dev.weir.record.Compression;
 
 import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
+import org.awaitility.core.ConditionTimeoutException;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -261,7 +263,7 @@ final class ChaosHarness implements AutoCloseable {
                         last[0] = response;
                         return response.getStatus() == HealthStatus.HEALTH_STATUS_HEALTHY;
                     });
-        } catch (AssertionError e) {
+        } catch (ConditionTimeoutException e) {
             throw new AssertionError(e.getMessage() + "; the last health was " + last[0], e);
         }
     }
@@ -344,13 +346,13 @@ final class ChaosHarness implements AutoCloseable {
     }
 
     private void await(String description, BooleanSupplier condition) {
-        AwaitCondition.until(
-                description,
-                TIMEOUT,
-                () -> {
-                    assertNodesRun();
-                    return condition.getAsBoolean();
-                });
+        awaitCluster(description)
+                .atMost(TIMEOUT)
+                .until(
+                        () -> {
+                            assertNodesRun();
+                            return condition.getAsBoolean();
+                        });
     }
 
     private void assertNodesRun() {

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
@@ -27,9 +31,7 @@ import java.util.OptionalInt;
 /// new node, a decommission and a replaced voter disk. No record may be lost or duplicated, and no
 /// client may see an error.
 ///
-/// With `-Dupgrade.from=FILE`, the cluster starts with that earlier binary. The pauses are printed,
-/// but only checked against a limit that also holds on a busy machine.
-@Tag("long")
+/// The pauses are printed, but only checked against a limit that also holds on a busy machine.
 class ClusterLifecycleIT {
 
     private static final String TOPIC = "orders";
@@ -44,10 +46,31 @@ class ClusterLifecycleIT {
     @TempDir private Path directory;
 
     @Test
+    @Tag("long")
     @Timeout(600)
     void clientsAreNotInterruptedByUpgradeScaleOutDecommissionAndVoterReplacement() {
-        try (var cluster = ProcessCluster.start(directory, 3, ProcessCluster.BEFORE_UPGRADE);
+        runProcedures(ProcessCluster.LOOPBACK);
+    }
+
+    /// Starts with the earlier binary that `-Dupgrade.from=FILE` names.
+    @Test
+    @Tag("upgrade")
+    @Timeout(600)
+    void clientsAreNotInterruptedByUpgradeFromEarlierCommit() {
+        assertThat(System.getProperty("upgrade.from"))
+                .as("the earlier binary; set -Dupgrade.from=FILE, or run '.ci/run shard upgrade'")
+                .isNotBlank();
+        assertThat(commitOf(ProcessCluster.BEFORE_UPGRADE.binary()))
+                .as("the commit of upgrade.from, which must differ from that of the current binary")
+                .isNotEqualTo(commitOf(WeirBinary.FILE));
+
+        runProcedures(ProcessCluster.BEFORE_UPGRADE);
+    }
+
+    private void runProcedures(ProcessCluster.NodeEnvironment environment) {
+        try (var cluster = ProcessCluster.start(directory, 3, environment);
                 var client = cluster.connect()) {
+            assertEveryNodeRuns(environment.binary(), client);
             cluster.createTopic(client, TOPIC, PARTITIONS);
             try (var load =
                     VerifiableWorkload.startWithBothProtocols(
@@ -56,6 +79,7 @@ class ClusterLifecycleIT {
                 load.takeLongestPartitionGapMs();
                 load.takeLongestLatencyMs();
                 step("rolling upgrade", load, () -> upgrade(cluster));
+                assertEveryNodeRuns(WeirBinary.FILE, client);
                 assertEveryNodeServesTransactions(cluster, client);
                 step("new node", load, () -> addNode(cluster, client));
                 step("decommission", load, () -> decommission(cluster, client));
@@ -84,6 +108,35 @@ class ClusterLifecycleIT {
             cluster.run("cluster", "health", "--wait").assertSucceeded();
         }
         cluster.run("cluster", "upgrade", "--finalize", "--yes").assertSucceeded();
+    }
+
+    private static void assertEveryNodeRuns(Path binary, WeirClient client) {
+        var version = versionOf(binary);
+        await("the versions that the nodes report")
+                .ignoreExceptionsInstanceOf(ClientException.class)
+                .untilAsserted(
+                        () ->
+                                assertThat(reportedVersions(client))
+                                        .containsExactly(version, version, version));
+    }
+
+    private static List<String> reportedVersions(WeirClient client) {
+        return client.admin().describeCluster(true).brokers().stream()
+                .flatMap(broker -> broker.info().stream())
+                .map(info -> info.version() + "+" + info.commit())
+                .toList();
+    }
+
+    /// Returns a binary's version as `VERSION+COMMIT`.
+    private static String versionOf(Path binary) {
+        var output = CliRunner.runBinary(binary, "--version").assertSucceeded().outText();
+        return output.lines().findFirst().orElseThrow().substring("weir ".length());
+    }
+
+    /// Returns a binary's commit, without the suffix for uncommitted changes.
+    private static String commitOf(Path binary) {
+        var version = versionOf(binary);
+        return version.substring(version.indexOf('+') + 1).replace("-dirty", "");
     }
 
     /// Commits a transaction of each protocol through each node.
@@ -119,19 +172,19 @@ class ClusterLifecycleIT {
 
     private static void addNode(ProcessCluster cluster, WeirClient client) {
         cluster.addBroker(4);
-        AwaitCondition.until(
-                "node 4 holds a quarter of the replicas",
-                Duration.ofMinutes(2),
-                () ->
-                        replicasOn(4, client) == PARTITIONS * 3 / 4
-                                && client.admin().reassignments().list().getReassignmentsCount()
-                                        == 0);
-        AwaitCondition.until(
-                "node 4 leads a partition",
-                () ->
-                        ProcessCluster.partitions(client, TOPIC).stream()
-                                .anyMatch(
-                                        partition -> partition.leader().equals(OptionalInt.of(4))));
+        awaitCluster("node 4 holds a quarter of the replicas")
+                .atMost(Duration.ofMinutes(2))
+                .until(
+                        () ->
+                                replicasOn(4, client) == PARTITIONS * 3 / 4
+                                        && client.admin().reassignments().list().getReassignmentsCount()
+                                                == 0);
+        awaitCluster("node 4 leads a partition")
+                .until(
+                        () ->
+                                ProcessCluster.partitions(client, TOPIC).stream()
+                                        .anyMatch(
+                                                partition -> partition.leader().equals(OptionalInt.of(4))));
     }
 
     private static void decommission(ProcessCluster cluster, WeirClient client) {
@@ -140,11 +193,11 @@ class ClusterLifecycleIT {
 
         cluster.node(1).terminate();
 
-        AwaitCondition.until(
-                "node 1 is unregistered",
-                () ->
-                        client.admin().describeCluster().brokers().stream()
-                                .noneMatch(broker -> broker.nodeId() == 1));
+        awaitCluster("node 1 is unregistered")
+                .until(
+                        () ->
+                                client.admin().describeCluster().brokers().stream()
+                                        .noneMatch(broker -> broker.nodeId() == 1));
         cluster.run("cluster", "health", "--wait").assertSucceeded();
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
@@ -10,6 +12,7 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.record.Record;
+import dev.weir.testkit.FreePorts;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,8 +28,8 @@ record ConsoleFixture(
         implements AutoCloseable {
 
     static ConsoleFixture start(Path directory, int nodes) {
-        int port = ProcessCluster.freePort();
-        int metricsPort = ProcessCluster.freePort();
+        int port = FreePorts.next();
+        int metricsPort = FreePorts.next();
         var lines =
                 "console.address=127.0.0.1:%d\nconsole.allowed.hosts=ops.example\nmetrics.address=127.0.0.1:%d"
                         .formatted(port, metricsPort);
@@ -66,14 +69,14 @@ record ConsoleFixture(
                     reader.offsetFor(id, StartPosition.LATEST)
                             - reader.offsetFor(id, StartPosition.EARLIEST);
             reader.assign(id, StartPosition.EARLIEST);
-            AwaitCondition.until(
-                    "all of " + id + " is read",
-                    () -> {
-                        reader.poll(Duration.ofMillis(100)).stream()
-                                .map(ConsumerRecord::record)
-                                .forEach(records::add);
-                        return records.size() >= count;
-                    });
+            awaitCluster("all of " + id + " is read")
+                    .until(
+                            () -> {
+                                reader.poll(Duration.ofMillis(100)).stream()
+                                        .map(ConsumerRecord::record)
+                                        .forEach(records::add);
+                                return records.size() >= count;
+                            });
         }
         return records;
     }

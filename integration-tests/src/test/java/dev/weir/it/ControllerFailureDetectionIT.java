@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 
@@ -18,6 +20,7 @@ import java.util.Map;
 
 /// Tests that a new controller is elected as soon as the active controller's process exits. The
 /// voters must detect the broken connection, because their election timeout is too long to fire.
+@Tag("long")
 class ControllerFailureDetectionIT {
 
     /// Longer than [#TIMEOUT], so the election timer cannot make the tests pass.
@@ -36,17 +39,15 @@ class ControllerFailureDetectionIT {
             try (var _ = VerifiableWorkload.startInBackground(cluster, client)) {
                 cluster.node(oldController).kill();
 
-                AwaitCondition.until(
-                        "a new controller",
-                        TIMEOUT,
-                        () -> hasOtherController(client, oldController));
+                awaitCluster("a new controller")
+                        .atMost(TIMEOUT)
+                        .until(() -> hasOtherController(client, oldController));
                 cluster.awaitServing(client);
             }
         }
     }
 
     @Test
-    @Tag("long")
     void retriesFailedElectionBeforeTimerExpires(@TempDir Path directory) throws IOException {
         try (var cluster = ProcessCluster.start(directory, 3);
                 var client = cluster.connect()) {
@@ -59,11 +60,14 @@ class ControllerFailureDetectionIT {
 
             // The first election fails, because only one voter is running.
             cluster.node(oldController).kill();
-            AwaitCondition.until("an election", TIMEOUT, () -> earlyElections(cluster) > before);
+            awaitCluster("an election")
+                    .atMost(TIMEOUT)
+                    .until(() -> earlyElections(cluster) > before);
             lagging.start();
 
-            AwaitCondition.until(
-                    "a new controller", TIMEOUT, () -> hasOtherController(client, oldController));
+            awaitCluster("a new controller")
+                    .atMost(TIMEOUT)
+                    .until(() -> hasOtherController(client, oldController));
         }
     }
 

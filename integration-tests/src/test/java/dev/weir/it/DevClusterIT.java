@@ -8,6 +8,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 
+import dev.weir.testkit.FreePorts;
+
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,7 +32,7 @@ class DevClusterIT {
     @TempDir Path directory;
 
     /// Not 0, because another process could take an ephemeral port before the restart.
-    private final String basePort = String.valueOf(ProcessCluster.freePorts(PORT_RANGE_SIZE));
+    private final String basePort = String.valueOf(FreePorts.consecutive(PORT_RANGE_SIZE));
 
     @Test
     @Tag("long")

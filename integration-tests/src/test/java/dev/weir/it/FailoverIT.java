@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ConnectionConfig;
@@ -47,14 +48,14 @@ class FailoverIT {
     }
 
     @Test
+    @Tag("long")
     void killingLeaderLosesNoRecords() {
         var topic = cluster.createTopicLedBy(client, "leader", false);
         var leader = cluster.leader(client, topic, 0);
         try (var load = load(topic, 1, leader)) {
             cluster.node(leader).kill();
             load.awaitMore(300);
-            AwaitCondition.until(
-                    "another leader", () -> cluster.leader(client, topic, 0) != leader);
+            awaitCluster("another leader").until(() -> cluster.leader(client, topic, 0) != leader);
 
             cluster.restart(leader);
             cluster.awaitInSync(client, topic);
@@ -64,14 +65,15 @@ class FailoverIT {
     }
 
     @Test
+    @Tag("long")
     void killingControllerLosesNoRecords() {
         var topic = cluster.createTopicLedBy(client, "controller", false);
         var controller = cluster.controller(client);
         try (var load = load(topic, 1, controller)) {
             cluster.node(controller).kill();
             load.awaitMore(300);
-            AwaitCondition.until(
-                    "another controller", () -> cluster.controller(client) != controller);
+            awaitCluster("another controller")
+                    .until(() -> cluster.controller(client) != controller);
 
             cluster.restart(controller);
             cluster.awaitInSync(client, topic);
@@ -87,8 +89,7 @@ class FailoverIT {
         try (var load = load(topic, 1, leader)) {
             cluster.node(leader).kill();
             load.awaitMore(300);
-            AwaitCondition.until(
-                    "another leader", () -> cluster.leader(client, topic, 0) != leader);
+            awaitCluster("another leader").until(() -> cluster.leader(client, topic, 0) != leader);
 
             cluster.restart(leader);
             cluster.awaitInSync(client, topic);
@@ -113,6 +114,7 @@ class FailoverIT {
     }
 
     @Test
+    @Tag("long")
     void pausedLeaderIsReplacedAndRejoinsSafely() {
         var topic = cluster.createTopicLedBy(client, "zombie", false);
         var leader = cluster.leader(client, topic, 0);
@@ -120,8 +122,8 @@ class FailoverIT {
             cluster.node(leader).pause();
             try {
                 load.awaitMore(300);
-                AwaitCondition.until(
-                        "another leader", () -> cluster.leader(client, topic, 0) != leader);
+                awaitCluster("another leader")
+                        .until(() -> cluster.leader(client, topic, 0) != leader);
             } finally {
                 cluster.node(leader).resume();
             }
@@ -132,6 +134,7 @@ class FailoverIT {
     }
 
     @Test
+    @Tag("long")
     void pausedFollowerDoesNotBlockItsReaders() {
         var topic = cluster.createTopicLedBy(client, "hung", true);
         var follower = cluster.leader(client, topic, 0) % 3 + 1;

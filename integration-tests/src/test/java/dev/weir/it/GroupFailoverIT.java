@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ProducerConfig;
@@ -9,6 +10,7 @@ import dev.weir.client.WeirClient;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +28,7 @@ import java.util.concurrent.locks.LockSupport;
 /// `-Dgroup.storms=50 -Dgroup.seed=7` runs more rounds in a different order; add
 /// `-Djunit.jupiter.execution.timeout.mode=disabled` to lift the test timeout.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("long")
 class GroupFailoverIT {
 
     private static final int PARTITIONS = 12;
@@ -59,8 +62,7 @@ class GroupFailoverIT {
             var member = members.join();
             members.join();
             members.join();
-            AwaitCondition.until(
-                    "every partition has an owner", () -> members.owned() == PARTITIONS);
+            awaitCluster("every partition has an owner").until(() -> members.owned() == PARTITIONS);
 
             // When nodes are killed one after another, sometimes together with a member
             for (int i = 0; i < storms; i++) {
@@ -78,9 +80,8 @@ class GroupFailoverIT {
             producer.join();
 
             // Then
-            AwaitCondition.until(
-                    "all acknowledged records are consumed",
-                    () -> members.seen().containsAll(sent));
+            awaitCluster("all acknowledged records are consumed")
+                    .until(() -> members.seen().containsAll(sent));
             members.assertNoViolations();
         }
         assertThat(sent).hasSizeGreaterThan(200);
@@ -88,7 +89,7 @@ class GroupFailoverIT {
 
     private static void awaitMore(Set<String> seen, int count) {
         int target = seen.size() + count;
-        AwaitCondition.until("%d more records".formatted(count), () -> seen.size() >= target);
+        awaitCluster("%d more records".formatted(count)).until(() -> seen.size() >= target);
     }
 
     private void produce(String topic, Set<String> sent, AtomicBoolean isStopped) {
@@ -114,17 +115,16 @@ class GroupFailoverIT {
         try (var members = new ConsumerGroupHarness(cluster.connection(), "momentary", "moment")) {
             var first = members.join();
             var second = members.join();
-            AwaitCondition.until(
-                    "each member owns half of the partitions",
-                    () ->
-                            members.ownedBy(first) == PARTITIONS / 2
-                                    && members.ownedBy(second) == PARTITIONS / 2);
+            awaitCluster("each member owns half of the partitions")
+                    .until(
+                            () ->
+                                    members.ownedBy(first) == PARTITIONS / 2
+                                            && members.ownedBy(second) == PARTITIONS / 2);
 
             first.crash();
 
-            AwaitCondition.until(
-                    "the surviving member owns all partitions",
-                    () -> members.ownedBy(second) == PARTITIONS);
+            awaitCluster("the surviving member owns all partitions")
+                    .until(() -> members.ownedBy(second) == PARTITIONS);
             members.assertNoViolations();
         }
     }

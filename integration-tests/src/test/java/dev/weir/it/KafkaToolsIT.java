@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -274,12 +275,12 @@ class KafkaToolsIT {
                         .redirectOutput(directory.resolve("connect.log").toFile())
                         .start();
         try {
-            AwaitCondition.until(
-                    "all lines reach the sink file",
-                    () -> {
-                        assertThat(connect.isAlive()).isTrue();
-                        return linesOf(sink) == 500;
-                    });
+            awaitCluster("all lines reach the sink file")
+                    .until(
+                            () -> {
+                                assertThat(connect.isAlive()).isTrue();
+                                return linesOf(sink) == 500;
+                            });
         } finally {
             connect.destroy();
             connect.waitFor(30, TimeUnit.SECONDS);

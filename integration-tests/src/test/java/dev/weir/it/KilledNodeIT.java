@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
 
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +23,7 @@ import java.util.List;
 
 /// Kills and restarts a single node during `weir produce`, and checks that every line is stored
 /// exactly once and that Kafka's library can decode the segment files.
+@Tag("long")
 class KilledNodeIT {
 
     private static final int LINES = 60_000;
@@ -64,10 +67,9 @@ class KilledNodeIT {
     }
 
     private static void awaitRecords(DevNodeProcess node, long minRecords) {
-        var deadline = System.nanoTime() + CliRunner.TIMEOUT.toNanos();
-        while (highWatermark(node) < minRecords) {
-            assertThat(System.nanoTime()).as("time to produce " + minRecords).isLessThan(deadline);
-        }
+        await(minRecords + " records")
+                .atMost(CliRunner.TIMEOUT)
+                .until(() -> highWatermark(node) >= minRecords);
     }
 
     private static long highWatermark(DevNodeProcess node) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -261,9 +262,8 @@ class MemoryLimitsIT {
             open(node, ApiKeys.FETCH, 12).send(fetch(0));
         }
 
-        AwaitCondition.until(
-                "a consumer is disconnected",
-                () -> countLogLines(node, "Closing the connection of a consumer") > before);
+        awaitCluster("a consumer is disconnected")
+                .until(() -> countLogLines(node, "Closing the connection of a consumer") > before);
         readBacklogOverKafka(node);
     }
 
@@ -273,8 +273,8 @@ class MemoryLimitsIT {
             var _ = subscribe(LEADER);
         }
 
-        AwaitCondition.until(
-                "a stream is reset", () -> countLogLines(LEADER, "Resetting the fetch") > 0);
+        awaitCluster("a stream is reset")
+                .until(() -> countLogLines(LEADER, "Resetting the fetch") > 0);
         readBacklogOverGrpc(LEADER);
     }
 
@@ -375,19 +375,19 @@ class MemoryLimitsIT {
             open(LEADER, ApiKeys.DESCRIBE_CONFIGS, 4).send(request);
         }
 
-        AwaitCondition.until(
-                "a client that reads is served",
-                () -> {
-                    try (var admin =
-                            new RawKafkaConnection(
-                                    cluster.node(LEADER), ApiKeys.DESCRIBE_CONFIGS, 4)) {
-                        admin.send(request);
-                        return admin.receive(DescribeConfigsResponseData.class).results().size()
-                                == 1_000;
-                    } catch (IOException _) {
-                        return false;
-                    }
-                });
+        awaitCluster("a client that reads is served")
+                .until(
+                        () -> {
+                            try (var admin =
+                                    new RawKafkaConnection(
+                                            cluster.node(LEADER), ApiKeys.DESCRIBE_CONFIGS, 4)) {
+                                admin.send(request);
+                                return admin.receive(DescribeConfigsResponseData.class).results().size()
+                                        == 1_000;
+                            } catch (IOException _) {
+                                return false;
+                            }
+                        });
     }
 
     private static DescribeConfigsRequestData describeConfigs(int times) {
@@ -407,19 +407,18 @@ class MemoryLimitsIT {
         client.admin().createTopic(new NewTopic(name, 3, replicas, configs), false);
         cluster.awaitInSync(client, name);
         try (var leader = WeirClient.connect(cluster.node(LEADER).address())) {
-            AwaitCondition.until(
-                    "the leader has the metadata of " + name,
-                    () -> !ProcessCluster.partitions(leader, name).isEmpty());
+            awaitCluster("the leader has the metadata of " + name)
+                    .until(() -> !ProcessCluster.partitions(leader, name).isEmpty());
         }
         // An earlier test may have overloaded the node's garbage collector. The controller then
         // keeps leaderships away from the node until it has recovered, for at least 30 s.
-        AwaitCondition.until(
-                "node " + LEADER + " leads a partition of " + name,
-                Duration.ofMinutes(3),
-                () -> {
-                    client.admin().electLeaders(name, List.of(), false);
-                    return partitionOfLeader(name).isPresent();
-                });
+        awaitCluster("node " + LEADER + " leads a partition of " + name)
+                .atMost(Duration.ofMinutes(3))
+                .until(
+                        () -> {
+                            client.admin().electLeaders(name, List.of(), false);
+                            return partitionOfLeader(name).isPresent();
+                        });
         return partitionOfLeader(name).orElseThrow();
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -88,16 +89,16 @@ class MixedProtocolGroupIT {
         members.add(startMember(() -> runWeirConsumer(consumed)));
         members.add(startMember(() -> runKafkaConsumer(consumed)));
         members.add(startMember(() -> runStubConsumer(consumed)));
-        AwaitCondition.until(
-                "three members share the partitions",
-                () -> {
-                    var group = client.admin().describeGroup("three");
-                    return group.members().size() == 3
-                            && group.partitions().stream()
-                                            .filter(each -> !each.owner().isEmpty())
-                                            .count()
-                                    == PARTITIONS;
-                });
+        awaitCluster("three members share the partitions")
+                .until(
+                        () -> {
+                            var group = client.admin().describeGroup("three");
+                            return group.members().size() == 3
+                                    && group.partitions().stream()
+                                                    .filter(each -> !each.owner().isEmpty())
+                                                    .count()
+                                            == PARTITIONS;
+                        });
 
         var all = IntStream.range(0, RECORDS).mapToObj(String::valueOf).collect(Collectors.toSet());
         try (var _ = VerifiableWorkload.startInBackground(cluster, client);
@@ -111,8 +112,8 @@ class MixedProtocolGroupIT {
                 }
             }
             producer.flush(Duration.ofSeconds(30));
-            AwaitCondition.until(
-                    "all records are consumed", () -> consumed.counts.keySet().containsAll(all));
+            awaitCluster("all records are consumed")
+                    .until(() -> consumed.counts.keySet().containsAll(all));
         }
         consumed.isStopping = true;
         for (var member : members) {

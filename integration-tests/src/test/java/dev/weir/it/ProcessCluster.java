@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import dev.weir.client.ClusterDescription;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.NewTopic;
 import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.FreePorts;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -20,8 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 
 /// Runs a cluster of real `weir server` processes, set up as an operator would: with a
@@ -29,11 +28,6 @@ import java.util.stream.Collectors;
 ///
 /// Not thread-safe.
 final class ProcessCluster implements AutoCloseable {
-
-    /// The next port to try. It only advances, because a port that is still free may already have
-    /// been given to a node that has not started yet.
-    private static final AtomicInteger NEXT_PORT =
-            new AtomicInteger(ThreadLocalRandom.current().nextInt(10_000));
 
     /// Determines where nodes run and what additional configuration they have.
     interface NodeEnvironment {
@@ -158,9 +152,9 @@ final class ProcessCluster implements AutoCloseable {
     private ClusterNodeProcess writeConfig(int id) {
         var home = directory.resolve("node-" + id);
         var host = environment.host(id);
-        var port = freePort();
-        quorumPorts.put(id, freePort());
-        internalPorts.put(id, freePort());
+        var port = FreePorts.next();
+        quorumPorts.put(id, FreePorts.next());
+        internalPorts.put(id, FreePorts.next());
         var config = home.resolve("weir.properties");
         try {
             Files.createDirectories(home);
@@ -211,35 +205,6 @@ final class ProcessCluster implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    /// Returns a port that is currently free, cycling through 10000 to 19999. This is below the
-    /// ephemeral ports and the ports that a quorum chooses for itself, either of which could be
-    /// taken before the node binds it.
-    static int freePort() {
-        while (true) {
-            int port = 10_000 + Math.floorMod(NEXT_PORT.getAndIncrement(), 10_000);
-            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            } catch (IOException _) {
-                // The port is in use; try the next one.
-            }
-        }
-    }
-
-    /// Returns the first of `count` consecutive ports that are currently free.
-    static int freePorts(int count) {
-        int first = freePort();
-        for (int found = 1; found < count; ) {
-            int next = freePort();
-            if (next == first + found) {
-                found++;
-            } else {
-                first = next;
-                found = 1;
-            }
-        }
-        return first;
     }
 
     String clusterId() {
@@ -299,9 +264,8 @@ final class ProcessCluster implements AutoCloseable {
         for (var node : nodes.values()) {
             if (node.isAlive()) {
                 try (var nodeClient = WeirClient.connect(ConnectionConfig.of(node.address()))) {
-                    AwaitCondition.until(
-                            "node %d has the metadata of topic %s".formatted(node.id(), topic),
-                            () -> !partitions(nodeClient, topic).isEmpty());
+                    awaitCluster("node %d has the metadata of topic %s".formatted(node.id(), topic))
+                            .until(() -> !partitions(nodeClient, topic).isEmpty());
                 }
             }
         }
@@ -324,15 +288,15 @@ final class ProcessCluster implements AutoCloseable {
 
     /// Waits until every replica of a topic is in sync.
     void awaitInSync(WeirClient client, String topic) {
-        AwaitCondition.until(
-                "all replicas of " + topic + " in sync",
-                () ->
-                        partitions(client, topic).stream()
-                                .allMatch(
-                                        partition ->
-                                                partition.leader().isPresent()
-                                                        && partition.isr().size()
-                                                                == partition.replicas().size()));
+        awaitCluster("all replicas of " + topic + " in sync")
+                .until(
+                        () ->
+                                partitions(client, topic).stream()
+                                        .allMatch(
+                                                partition ->
+                                                        partition.leader().isPresent()
+                                                                && partition.isr().size()
+                                                                        == partition.replicas().size()));
     }
 
     /// Waits until a controller is active and exactly the running nodes are unfenced.
@@ -342,17 +306,17 @@ final class ProcessCluster implements AutoCloseable {
                         .filter(ClusterNodeProcess::isAlive)
                         .map(ClusterNodeProcess::id);
         var expected = alive.collect(Collectors.toSet());
-        AwaitCondition.until(
-                "nodes " + expected + " unfenced",
-                () -> {
-                    var cluster = client.admin().describeCluster();
-                    return cluster.controllerId().isPresent()
-                            && cluster.brokers().stream()
-                                    .filter(broker -> !broker.isFenced())
-                                    .map(ClusterDescription.Broker::nodeId)
-                                    .collect(Collectors.toSet())
-                                    .equals(expected);
-                });
+        awaitCluster("nodes " + expected + " unfenced")
+                .until(
+                        () -> {
+                            var cluster = client.admin().describeCluster();
+                            return cluster.controllerId().isPresent()
+                                    && cluster.brokers().stream()
+                                            .filter(broker -> !broker.isFenced())
+                                            .map(ClusterDescription.Broker::nodeId)
+                                            .collect(Collectors.toSet())
+                                            .equals(expected);
+                        });
     }
 
     static List<TopicDescription.Partition> partitions(WeirClient client, String topic) {
@@ -362,24 +326,24 @@ final class ProcessCluster implements AutoCloseable {
     /// Waits until the partition has a leader and returns its node id.
     int leader(WeirClient client, String topic, int partition) {
         var leader = new OptionalInt[] {OptionalInt.empty()};
-        AwaitCondition.until(
-                "a leader of " + topic,
-                () -> {
-                    leader[0] = partitions(client, topic).get(partition).leader();
-                    return leader[0].isPresent();
-                });
+        awaitCluster("a leader of " + topic)
+                .until(
+                        () -> {
+                            leader[0] = partitions(client, topic).get(partition).leader();
+                            return leader[0].isPresent();
+                        });
         return leader[0].getAsInt();
     }
 
     /// Waits until a controller is active and returns its node id.
     int controller(WeirClient client) {
         var controller = new OptionalInt[] {OptionalInt.empty()};
-        AwaitCondition.until(
-                "an active controller",
-                () -> {
-                    controller[0] = client.admin().describeCluster().controllerId();
-                    return controller[0].isPresent();
-                });
+        awaitCluster("an active controller")
+                .until(
+                        () -> {
+                            controller[0] = client.admin().describeCluster().controllerId();
+                            return controller[0].isPresent();
+                        });
         return controller[0].getAsInt();
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import dev.weir.testkit.Await;
+
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.AbstractResponse;
@@ -24,7 +26,7 @@ final class RawKafkaConnection implements AutoCloseable {
     RawKafkaConnection(ClusterNodeProcess node, ApiKeys api, int version) throws IOException {
         header = new RequestHeader(api, (short) version, "socket", 0);
         socket.setReceiveBufferSize(64 << 10);
-        socket.setSoTimeout(Math.toIntExact(AwaitCondition.DEFAULT_TIMEOUT.toMillis()));
+        socket.setSoTimeout(Math.toIntExact(Await.TIMEOUT.toMillis()));
         socket.connect(new InetSocketAddress(node.host(), node.port()));
     }
 

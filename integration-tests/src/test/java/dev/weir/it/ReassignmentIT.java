@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.Reassignment;
@@ -87,11 +88,11 @@ class ReassignmentIT {
         setThrottle(cluster, "256KiB");
         int source = cluster.leader(client, TOPIC, 0);
         var target = replaceLeader(cluster, client);
-        AwaitCondition.until(
-                "a partial copy",
-                () ->
-                        client.admin().reassignments().list().getReassignmentsList().stream()
-                                .anyMatch(ReassignmentIT::isPartiallyCopied));
+        awaitCluster("a partial copy")
+                .until(
+                        () ->
+                                client.admin().reassignments().list().getReassignmentsList().stream()
+                                        .anyMatch(ReassignmentIT::isPartiallyCopied));
         int victim =
                 switch (role) {
                     case CONTROLLER -> cluster.controller(client);
@@ -112,9 +113,8 @@ class ReassignmentIT {
                         HexFormat.fromHexDigitsToLong(hex, 16, 32));
         var replica = new TopicIdPartition(topicId, 0).directoryName();
         assertThat(cluster.node(target.getFirst()).dataDir().resolve(replica)).isDirectory();
-        AwaitCondition.until(
-                "node " + source + " deletes its replica",
-                () -> Files.notExists(cluster.node(source).dataDir().resolve(replica)));
+        awaitCluster("node " + source + " deletes its replica")
+                .until(() -> Files.notExists(cluster.node(source).dataDir().resolve(replica)));
     }
 
     private static boolean isPartiallyCopied(Reassignment reassignment) {
@@ -138,13 +138,13 @@ class ReassignmentIT {
     }
 
     private static void awaitReplicas(List<Integer> replicas, WeirClient client) {
-        AwaitCondition.until(
-                "the replicas " + replicas + " in sync",
-                () -> {
-                    var partition = ProcessCluster.partitions(client, TOPIC).getFirst();
-                    return partition.replicas().equals(replicas)
-                            && partition.isr().containsAll(replicas);
-                });
+        awaitCluster("the replicas " + replicas + " in sync")
+                .until(
+                        () -> {
+                            var partition = ProcessCluster.partitions(client, TOPIC).getFirst();
+                            return partition.replicas().equals(replicas)
+                                    && partition.isr().containsAll(replicas);
+                        });
     }
 
     private static void setThrottle(ProcessCluster cluster, String bytesPerSecond) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -97,9 +98,8 @@ class ReplacedDiskIT {
 
             // Then it serves as an observer, and logs the command that makes it a voter
             node.awaitReady();
-            AwaitCondition.until(
-                    "the node logs the replace-voter command",
-                    () -> node.logText().contains("weir cluster replace-voter " + VOTER));
+            awaitCluster("the node logs the replace-voter command")
+                    .until(() -> node.logText().contains("weir cluster replace-voter " + VOTER));
             assertThat(voters()).hasSize(3).doesNotContain(voter);
 
             // And it becomes a voter once an operator has run that command
@@ -168,14 +168,14 @@ class ReplacedDiskIT {
         var values = new ArrayList<String>();
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             reader.assign(new TopicPartition("copied", partition), StartPosition.EARLIEST);
-            AwaitCondition.until(
-                    count + " records",
-                    () -> {
-                        for (var fetched : reader.poll(Duration.ofMillis(200))) {
-                            values.add(UTF_8.decode(fetched.record().value()).toString());
-                        }
-                        return values.size() >= count;
-                    });
+            awaitCluster(count + " records")
+                    .until(
+                            () -> {
+                                for (var fetched : reader.poll(Duration.ofMillis(200))) {
+                                    values.add(UTF_8.decode(fetched.record().value()).toString());
+                                }
+                                return values.size() >= count;
+                            });
         }
         return values;
     }

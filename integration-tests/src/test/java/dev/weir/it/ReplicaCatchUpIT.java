@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ClientException;
@@ -60,8 +61,8 @@ class ReplicaCatchUpIT {
         var err = CliRunner.read(producer.getErrorStream());
         var half = text.length / 2;
         CliRunner.write(producer.getOutputStream(), text, 0, half);
-        AwaitCondition.until(
-                "part of the text is committed", () -> highWatermark("text") > LINES / 10);
+        awaitCluster("part of the text is committed")
+                .until(() -> highWatermark("text") > LINES / 10);
 
         try (var _ = VerifiableWorkload.startInBackground(cluster, client)) {
             // When the leader is killed while the producer keeps running
@@ -118,14 +119,14 @@ class ReplicaCatchUpIT {
             cluster.node(offlineNode).start();
 
             // Then the other nodes stay in the ISR while it catches up
-            AwaitCondition.until(
-                    "the restarted node catches up",
-                    () -> isCaughtUp("bulk", otherNodes) && isCaughtUp("steady", otherNodes));
+            awaitCluster("the restarted node catches up")
+                    .until(
+                            () -> isCaughtUp("bulk", otherNodes) && isCaughtUp("steady", otherNodes));
             load.awaitMore(100);
             load.stopAndVerify();
         }
-        AwaitCondition.until(
-                "all bulk records are committed", () -> highWatermark("bulk") == RECORDS);
+        awaitCluster("all bulk records are committed")
+                .until(() -> highWatermark("bulk") == RECORDS);
     }
 
     /// Returns whether every ISR is complete. Also asserts that `otherNodes` are still in every

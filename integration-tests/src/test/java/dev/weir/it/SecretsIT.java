@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
@@ -20,6 +21,7 @@ import dev.weir.broker.config.Listener;
 import dev.weir.cli.cert.NodeHost;
 import dev.weir.client.tls.ReloadingTls;
 import dev.weir.client.tls.TlsMaterial;
+import dev.weir.testkit.FreePorts;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
@@ -110,12 +112,12 @@ class SecretsIT {
             weir(cluster("admin"), command);
         }
         weir(cluster("admin"), "backup create " + root.resolve("backup")).assertSucceeded();
-        AwaitCondition.until(
-                "the audit log has the failed logins",
-                () ->
-                        weir(cluster("admin"), "cluster audit --max 1000")
-                                .outText()
-                                .contains("login_failed"));
+        awaitCluster("the audit log has the failed logins")
+                .until(
+                        () ->
+                                weir(cluster("admin"), "cluster audit --max 1000")
+                                        .outText()
+                                        .contains("login_failed"));
         for (var node : nodes) {
             node.destroy();
             node.waitFor();
@@ -136,7 +138,7 @@ class SecretsIT {
 
     private void startCluster() throws Exception {
         while (ports.size() < NODES) {
-            ports.add(ProcessCluster.freePorts(Listener.values().length));
+            ports.add(FreePorts.consecutive(Listener.values().length));
         }
         var hosts =
                 ports.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
@@ -152,11 +154,11 @@ class SecretsIT {
                             .redirectError(logs.resolve(id + ".err").toFile())
                             .start());
         }
-        AwaitCondition.until(
-                "all nodes are ready",
-                () ->
-                        IntStream.rangeClosed(1, NODES)
-                                .allMatch(id -> logs.resolve(id + ".out").toFile().length() > 0));
+        awaitCluster("all nodes are ready")
+                .until(
+                        () ->
+                                IntStream.rangeClosed(1, NODES)
+                                        .allMatch(id -> logs.resolve(id + ".out").toFile().length() > 0));
     }
 
     /// Creates the tokens, and returns the settings with which nodes accept the genuine one.
@@ -328,9 +330,9 @@ class SecretsIT {
     private void misplaceKey() throws IOException {
         var tls = cluster("node-3/tls");
         Files.writeString(tls.resolve("tls.crt"), Files.readString(tls.resolve("tls.key")));
-        AwaitCondition.until(
-                "the node rejects the file",
-                () -> read(root.resolve("logs/3.err")).contains("does not contain certificates"));
+        awaitCluster("the node rejects the file")
+                .until(
+                        () -> read(root.resolve("logs/3.err")).contains("does not contain certificates"));
         weir(tls, "topic list");
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Tag;
@@ -59,8 +60,7 @@ class ShutdownIT {
                 var second = CliRunner.builder("server", "--config", node.config().toString());
                 var secondProcess = second.redirectError(node.log().toFile()).start();
                 try {
-                    AwaitCondition.until(
-                            "the second process exits", () -> !secondProcess.isAlive());
+                    awaitCluster("the second process exits").until(() -> !secondProcess.isAlive());
                     assertThat(secondProcess.exitValue()).isEqualTo(1);
                 } finally {
                     secondProcess.destroyForcibly();

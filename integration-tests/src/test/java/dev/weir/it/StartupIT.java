@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.replica.storage.DataDirectory;
+import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,9 +33,9 @@ class StartupIT {
 
     @TempDir Path directory;
 
-    private final int port = ProcessCluster.freePort();
-    private final int quorumPort = ProcessCluster.freePort();
-    private final int internalPort = ProcessCluster.freePort();
+    private final int port = FreePorts.next();
+    private final int quorumPort = FreePorts.next();
+    private final int internalPort = FreePorts.next();
 
     @Test
     void devPrintsReadyJsonStopsCleanlyAndKeepsData() throws Exception {

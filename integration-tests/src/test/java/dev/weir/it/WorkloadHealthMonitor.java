@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.it;
 
+import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.AppendRequest;
@@ -119,8 +121,8 @@ final class WorkloadHealthMonitor implements AutoCloseable {
     public void close() {
         isClosed = true;
         threads.forEach(Thread::interrupt);
-        AwaitCondition.until(
-                "the health monitor stops", () -> threads.stream().noneMatch(Thread::isAlive));
+        awaitCluster("the health monitor stops")
+                .until(() -> threads.stream().noneMatch(Thread::isAlive));
     }
 
     private final class RemoteNode implements FalseHealthDetector.Node, AutoCloseable {

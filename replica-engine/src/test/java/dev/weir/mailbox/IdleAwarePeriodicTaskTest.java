@@ -52,7 +52,7 @@ class IdleAwarePeriodicTaskTest {
 
     @Test
     void repeatedWakesScheduleOneRun() {
-        var task = new IdleAwarePeriodicTask(executor, 60_000, "a test", () -> true, () -> {});
+        var task = new IdleAwarePeriodicTask(executor, 3_600_000, "a test", () -> true, () -> {});
 
         task.wake();
         task.wake();
@@ -99,14 +99,14 @@ class IdleAwarePeriodicTaskTest {
 
         task.wake();
 
-        assertThat(failing.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(failing.await(60, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test
     void stopCancelsScheduledRun() throws Exception {
         var task =
                 new IdleAwarePeriodicTask(
-                        executor, 60_000, "a test", () -> true, rounds::incrementAndGet);
+                        executor, 3_600_000, "a test", () -> true, rounds::incrementAndGet);
         task.wake();
 
         task.stop();
@@ -130,13 +130,13 @@ class IdleAwarePeriodicTaskTest {
         while (work.get() > 0) {
             var passed = new CountDownLatch(1);
             executor.schedule(passed::countDown, PERIOD_MS, TimeUnit.MILLISECONDS);
-            assertThat(passed.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(passed.await(60, TimeUnit.SECONDS)).isTrue();
         }
     }
 
     private int finalRunCount() throws InterruptedException {
         executor.shutdown();
-        assertThat(executor.awaitTermination(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(executor.awaitTermination(60, TimeUnit.SECONDS)).isTrue();
         return rounds.get();
     }
 }

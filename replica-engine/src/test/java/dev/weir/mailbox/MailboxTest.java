@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.mailbox;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -10,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -243,10 +243,7 @@ class MailboxTest {
             for (var sender : senders) {
                 sender.join();
             }
-            var deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-            while (mailbox.size() > 0 && System.nanoTime() < deadlineNs) {
-                Thread.onSpinWait();
-            }
+            await("the mailbox is empty").until(() -> mailbox.size() == 0);
         }
         assertThat(state.shared).isFalse();
         assertThat(state.events).isEqualTo((long) threads * eventsEach);

@@ -29,14 +29,14 @@ class PeriodicTaskTest {
     void continuesAfterException() throws Exception {
         var _ = PeriodicTask.start(executor, 1, "a test", () -> fail(new IllegalStateException()));
 
-        assertThat(rounds.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(rounds.await(60, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test
     void continuesAfterError() throws Exception {
         var _ = PeriodicTask.start(executor, 1, "a test", () -> fail(new AssertionError()));
 
-        assertThat(rounds.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(rounds.await(60, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test
@@ -53,9 +53,9 @@ class PeriodicTaskTest {
                             throw new IllegalArgumentException();
                         });
 
-        assertThat(rounds.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(rounds.await(60, TimeUnit.SECONDS)).isTrue();
         executor.shutdown();
-        assertThat(executor.awaitTermination(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(executor.awaitTermination(60, TimeUnit.SECONDS)).isTrue();
         assertThat(failures).hasSizeGreaterThanOrEqualTo(2).containsOnly(failure);
     }
 

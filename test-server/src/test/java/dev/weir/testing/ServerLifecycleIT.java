@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.testing;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.testkit.Latency;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,8 +22,6 @@ import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /// Tests that a server leaves nothing behind, however it or its parent ends.
 @Tag("long")
@@ -58,11 +59,11 @@ class ServerLifecycleIT {
     void leavesNothingIfParentIsKilledDuringStart() throws Exception {
         var parent = startParent();
         try {
-            await(
-                    Duration.ofMinutes(1),
-                    () ->
-                            serverDirectories().stream()
-                                    .anyMatch(each -> Files.exists(each.resolve("node-1"))));
+            await()
+                    .until(
+                            () ->
+                                    serverDirectories().stream()
+                                            .anyMatch(each -> Files.exists(each.resolve("node-1"))));
             killAndAssertNothingIsLeft(parent);
         } finally {
             parent.destroyForcibly();
@@ -132,11 +133,13 @@ class ServerLifecycleIT {
 
         try {
             parent.toHandle().destroyForcibly();
+            long killedNs = System.nanoTime();
 
             // An orphan that init has not yet waited for counts as alive, but has no command.
-            await(
-                    Duration.ofSeconds(5),
-                    () -> children.stream().allMatch(child -> child.info().command().isEmpty()));
+            await()
+                    .until(
+                            () -> children.stream().allMatch(child -> child.info().command().isEmpty()));
+            Latency.reportSince("exit of the server after its parent", killedNs);
             assertThat(temporary()).isEmptyDirectory();
         } finally {
             children.forEach(ProcessHandle::destroyForcibly);
@@ -153,13 +156,5 @@ class ServerLifecycleIT {
 
     private static Path age(Path path) throws IOException {
         return Files.setLastModifiedTime(path, FileTime.fromMillis(0));
-    }
-
-    private static void await(Duration timeout, BooleanSupplier condition) {
-        var startNs = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            assertThat(Duration.ofNanos(System.nanoTime() - startNs)).isLessThan(timeout);
-            LockSupport.parkNanos(10_000_000);
-        }
     }
 }

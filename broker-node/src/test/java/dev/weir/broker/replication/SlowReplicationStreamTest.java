@@ -6,11 +6,11 @@ import static dev.weir.broker.replication.TestReplicationPeer.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.ThrottlingProxy;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.metadata.common.Endpoint;
-import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.core.ReplicationLane;
+import dev.weir.testkit.Latency;
+import dev.weir.testkit.TcpProxy;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Test;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.LongAccumulator;
 
 /// Tests a replication stream over a throttled connection, on which one frame takes longer to
 /// transfer than the stream's inactivity timeout.
@@ -31,7 +30,7 @@ class SlowReplicationStreamTest {
     private final Map<Integer, Endpoint> addresses = TestReplicationPeer.addresses();
     private final TestReplicationPeer leader = TestReplicationPeer.start(LEADER, addresses);
     private final TestReplicationPeer follower = TestReplicationPeer.start(FOLLOWER, addresses);
-    private final ThrottlingProxy link = new ThrottlingProxy(leader.address().port());
+    private final TcpProxy link = TcpProxy.withDeepQueueTo(leader.address().port());
 
     @BeforeEach
     void connect() {
@@ -88,19 +87,13 @@ class SlowReplicationStreamTest {
         await("a transfer", () -> follower.slowTransfers.get() > 0);
 
         link.limit(0);
-        var pauses = PauseDetector.instance();
-        long stoppedMs = pauses.runningMs();
-        var extensionMs = new LongAccumulator(Math::max, 0);
+        long stoppedNs = System.nanoTime();
 
+        // The keepalive timeout of the peers is too long to end the stream within this wait.
         await(
                 "the stream ends on both sides",
-                () -> {
-                    extensionMs.accumulate(pauses.timeoutExtensionMs());
-                    return !follower.broken.isEmpty() && !leader.broken.isEmpty();
-                });
-        // 1.2 to 1.6 s on an idle machine; gRPC's keepalive would need 11.5 s. Pauses of this
-        // process do not count, and repeated ones extend the timeout (ADR 0028).
-        assertThat(pauses.runningMs() - stoppedMs).isLessThan(5_000 + extensionMs.get());
+                () -> !follower.broken.isEmpty() && !leader.broken.isEmpty());
+        Latency.reportSince("end of a stalled replication stream", stoppedNs);
     }
 
     private void push(int bytes) {

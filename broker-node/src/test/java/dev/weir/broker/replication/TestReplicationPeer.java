@@ -13,10 +13,12 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
+import dev.weir.testkit.Await;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +37,9 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
 
     static final UUID CLUSTER = new UUID(1, 1);
     static final long LANE_BYTES = 2 << 20;
+
+    /// Too long for gRPC's keepalive to end a stream during a test.
+    private static final long KEEP_ALIVE_TIMEOUT_MS = 600_000;
 
     record Received(
             int from, ReplicationLane lane, TopicIdPartition partition, ReplicaMessage message) {}
@@ -84,7 +89,7 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
                                     NodeChannels.MAX_MESSAGE_BYTES,
                                     100,
                                     100,
-                                    1_500,
+                                    KEEP_ALIVE_TIMEOUT_MS,
                                     GrpcServer.PeerType.NODES,
                                     AuthenticationService.NONE,
                                     cluster),
@@ -199,13 +204,6 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
 
     /// Waits until the condition holds, and fails after 20 seconds.
     static void await(String description, BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + 20_000_000_000L;
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() > deadlineNs) {
-                throw new AssertionError("timed out after 20 s waiting for: " + description);
-            }
-            Thread.onSpinWait();
-            java.util.concurrent.locks.LockSupport.parkNanos(1_000_000);
-        }
+        Await.await(description).atMost(Duration.ofSeconds(20)).until(condition::getAsBoolean);
     }
 }

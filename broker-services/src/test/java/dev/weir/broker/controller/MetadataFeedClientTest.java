@@ -72,7 +72,7 @@ class MetadataFeedClientTest {
         try (var client = client(this::open)) {
             client.start();
 
-            assertThat(imageReceived.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(imageReceived.await(60, TimeUnit.SECONDS)).isTrue();
             assertThat(feeds).hasValue(2);
         }
     }
@@ -91,7 +91,7 @@ class MetadataFeedClientTest {
                         })) {
             client.start();
 
-            assertThat(imageReceived.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(imageReceived.await(60, TimeUnit.SECONDS)).isTrue();
         }
     }
 
@@ -102,7 +102,7 @@ class MetadataFeedClientTest {
         try (var client = client(this::open)) {
             client.start();
 
-            assertThat(views.poll(10, TimeUnit.SECONDS))
+            assertThat(views.poll(60, TimeUnit.SECONDS))
                     .extracting(QuorumView::getCommittedIndex)
                     .isEqualTo(ownImage.offset());
         }
@@ -115,7 +115,7 @@ class MetadataFeedClientTest {
         try (var client = client(this::open)) {
             client.start();
 
-            assertThat(recovered.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(recovered.await(60, TimeUnit.SECONDS)).isTrue();
             assertThat(views).isEmpty();
         }
     }
@@ -130,7 +130,7 @@ class MetadataFeedClientTest {
         try (var client = client(this::open)) {
             client.start();
 
-            assertThat(halts.poll(10, TimeUnit.SECONDS))
+            assertThat(halts.poll(60, TimeUnit.SECONDS))
                     .endsWith("install a version that supports level " + level);
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.controller;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -34,9 +35,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /// Tests how [RemoteControllerGateway] on node 1 finds the active controller and retries commands.
 /// Each node has a [ScriptedController]; nodes 2 and 3 are reached over gRPC.
@@ -139,7 +137,7 @@ class RemoteControllerGatewayTest {
         knownLeaders.remove(1);
 
         try (var _ = gateway.openSession(1, INCARNATION)) {
-            await(() -> controller(3).sessions.get() == 1);
+            await().until(() -> controller(3).sessions.get() == 1);
         }
     }
 
@@ -176,7 +174,7 @@ class RemoteControllerGatewayTest {
         setLeader(2);
         controller(2).isUnresponsive = true;
         var result = gateway.submit(NON_IDEMPOTENT_COMMAND, TIMEOUT).toCompletableFuture();
-        await(() -> controller(2).commands.size() == 1);
+        await().until(() -> controller(2).commands.size() == 1);
 
         setLeader(3);
         servers.get(2).shutdownNow();
@@ -190,7 +188,7 @@ class RemoteControllerGatewayTest {
         setLeader(2);
         controller(2).isUnresponsive = true;
         var result = gateway.submit(IDEMPOTENT_COMMAND, TIMEOUT).toCompletableFuture();
-        await(() -> controller(2).commands.size() == 1);
+        await().until(() -> controller(2).commands.size() == 1);
 
         setLeader(3);
         servers.get(2).shutdownNow();
@@ -215,7 +213,7 @@ class RemoteControllerGatewayTest {
         controller(2).isUnresponsive = true;
         var result =
                 gateway.submit(IDEMPOTENT_COMMAND, Duration.ofSeconds(60)).toCompletableFuture();
-        await(() -> controller(2).commands.size() == 1);
+        await().until(() -> controller(2).commands.size() == 1);
 
         setLeader(3);
 
@@ -263,36 +261,38 @@ class RemoteControllerGatewayTest {
     void sessionFollowsLeaderChanges() {
         setLeader(2);
         try (var session = gateway.openSession(1, INCARNATION)) {
-            await(() -> controller(2).sessions.get() == 1);
+            await().until(() -> controller(2).sessions.get() == 1);
             session.heartbeat(Heartbeat.of(1, 0));
-            await(() -> controller(2).heartbeats.get() >= 1);
+            await().until(() -> controller(2).heartbeats.get() >= 1);
 
             // This node learns of a new leader from its metadata image.
             setLeader(3);
             gateway.onPossibleLeaderChange();
-            await(() -> controller(3).sessions.get() == 1 && controller(2).sessions.get() == 0);
+            await()
+                    .until(
+                            () -> controller(3).sessions.get() == 1 && controller(2).sessions.get() == 0);
 
             // The leader dies. The stream breaks, and the gateway finds the next leader without
             // being notified.
             servers.get(3).shutdownNow();
-            await(() -> controller(3).sessions.get() == 0);
+            await().until(() -> controller(3).sessions.get() == 0);
             setLeader(2);
-            await(() -> controller(2).sessions.get() == 1);
+            await().until(() -> controller(2).sessions.get() == 1);
 
             // This node becomes the leader. Its local session has been open from the start.
             setLeader(1);
             gateway.onPossibleLeaderChange();
-            await(() -> controller(2).sessions.get() == 0);
+            await().until(() -> controller(2).sessions.get() == 0);
             assertThat(local.sessions).hasValue(1);
         }
-        await(() -> local.sessions.get() == 0);
+        await().until(() -> local.sessions.get() == 0);
     }
 
     @Test
     void formerLeaderRedirectsSessionToNewLeader() {
         setLeader(2);
         try (var session = gateway.openSession(1, INCARNATION)) {
-            await(() -> controller(2).sessions.get() == 1);
+            await().until(() -> controller(2).sessions.get() == 1);
 
             // The former leader has learned of the new leader, but this node has not.
             knownLeaders.put(1, OptionalInt.empty());
@@ -301,10 +301,10 @@ class RemoteControllerGatewayTest {
             controller(3).isActive = true;
             session.heartbeat(Heartbeat.of(2, 0));
 
-            await(() -> controller(3).sessions.get() == 1);
+            await().until(() -> controller(3).sessions.get() == 1);
             assertThat(controller(2).sessions).hasValue(0);
         }
-        await(() -> controller(3).sessions.get() == 0);
+        await().until(() -> controller(3).sessions.get() == 0);
     }
 
     private void setLeader(int leader) {
@@ -325,15 +325,5 @@ class RemoteControllerGatewayTest {
 
     private CommandOutcome submit(ControllerCommand command, Duration timeout) {
         return gateway.submit(command, timeout).toCompletableFuture().join();
-    }
-
-    private static void await(BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime())
-                    .as("timed out waiting for the condition")
-                    .isLessThan(deadlineNs);
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
-        }
     }
 }

@@ -8,6 +8,7 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.record.Record;
 import dev.weir.record.RecordHeader;
+import dev.weir.testkit.Latency;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -18,7 +19,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 
 /// Tests the syntax and matching of [RecordSearchFilter], and its limits on expensive filters and
@@ -100,13 +100,14 @@ class RecordSearchFilterTest {
         assertThatThrownBy(() -> RecordSearchFilter.of(filter)).isInstanceOf(ApiException.class);
     }
 
+    /// A backtracking matcher would never finish, and exceed the timeout of the class.
     @Test
     void patternMatchesInLinearTime() {
         long startNs = System.nanoTime();
 
         assertThat(matches("/(a+)+$/", "a".repeat(50_000) + "!")).isFalse();
 
-        assertThat(Duration.ofNanos(System.nanoTime() - startNs)).isLessThan(Duration.ofSeconds(5));
+        Latency.reportSince("match of a pattern that makes backtracking exponential", startNs);
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.logging;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
@@ -282,13 +283,7 @@ class LoggingTest {
 
     /// Returns the output once everything that was logged has been written.
     private String text() {
-        assertTimeoutPreemptively(
-                TIMEOUT,
-                () -> {
-                    while (!Logging.flush()) {
-                        Thread.yield();
-                    }
-                });
+        await("the log is flushed").until(Logging::flush);
         return out.toString(UTF_8);
     }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.net.NodeChannels.Purpose;
 import dev.weir.metadata.common.Endpoint;
+import dev.weir.testkit.Await;
+import dev.weir.testkit.FreePorts;
 
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
@@ -15,11 +17,10 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
 
 /// Tests when [NodeChannels] reuses and replaces its gRPC channels to other nodes.
 class NodeChannelsTest {
@@ -72,7 +73,7 @@ class NodeChannelsTest {
 
     @Test
     void replacesChannelInReconnectBackoff() throws IOException {
-        var port = closedPort();
+        var port = FreePorts.next();
         addresses.put(2, new Endpoint("127.0.0.1", port));
         var failing = channel(2, Purpose.CONTROL);
         failing.getState(true);
@@ -98,19 +99,9 @@ class NodeChannelsTest {
         return channels.internal(node, purpose).orElseThrow();
     }
 
-    private static int closedPort() throws IOException {
-        try (var socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
-    }
-
     private static void await(ManagedChannel channel, ConnectivityState state) {
-        long deadlineNs = System.nanoTime() + 20_000_000_000L;
-        while (channel.getState(false) != state) {
-            if (System.nanoTime() > deadlineNs) {
-                throw new AssertionError("the channel did not reach " + state + " within 20 s");
-            }
-            LockSupport.parkNanos(1_000_000);
-        }
+        Await.await("the channel is " + state)
+                .atMost(Duration.ofSeconds(20))
+                .until(() -> channel.getState(false) == state);
     }
 }

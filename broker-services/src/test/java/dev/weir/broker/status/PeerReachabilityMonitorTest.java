@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.status;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -16,14 +17,12 @@ import dev.weir.metadata.record.MetadataRecord;
 
 import org.junit.jupiter.api.Test;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 
 /// Tests which unreachable client addresses [PeerReachabilityMonitor] reports.
 class PeerReachabilityMonitorTest {
@@ -43,10 +42,7 @@ class PeerReachabilityMonitorTest {
                             _ -> CompletableFuture.completedFuture(Optional.of(0L)),
                             timers);
             monitor.start();
-            long endNs = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-            while (monitor.unreachable().isEmpty() && System.nanoTime() - endNs < 0) {
-                LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
-            }
+            await("an unreachable peer").until(() -> !monitor.unreachable().isEmpty());
             assertThat(monitor.unreachable())
                     .extracting(UnreachablePeer::nodeId, UnreachablePeer::listener)
                     .containsExactly(tuple(2, Listener.CLIENT));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.net;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -77,9 +78,7 @@ class FallbackDnsCacheTest {
         assertThat(lookups).hasValueLessThanOrEqualTo(2);
 
         responsive.complete(null);
-        while (!addresses.resolve("a").equals(ip("10.0.0.2"))) {
-            Thread.yield();
-        }
+        await("the late response").until(() -> addresses.resolve("a").equals(ip("10.0.0.2")));
     }
 
     @Test

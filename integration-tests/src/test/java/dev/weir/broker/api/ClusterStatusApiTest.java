@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -28,7 +29,7 @@ import dev.weir.api.v1.TopicFilter;
 import dev.weir.api.v1.TopicOrder;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.api.v1.TopicRow;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.status.GroupSearch;
 import dev.weir.broker.status.TopicSearch;
 
@@ -38,9 +39,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -51,11 +49,11 @@ class ClusterStatusApiTest {
 
     private static final int RECORDS = 30;
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
+        cluster = TestCluster.ofThree(directory);
         for (var name : new String[] {"orders", "payments", "gone"}) {
             cluster.createTopic(name, 3);
         }
@@ -103,14 +101,7 @@ class ClusterStatusApiTest {
     /// Repeats a query until its response meets the condition, because the cluster status may be a
     /// few seconds old.
     private static <T> T awaitResponse(Supplier<T> query, Predicate<T> condition) {
-        long endNs = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-        var response = query.get();
-        while (!condition.test(response) && System.nanoTime() < endNs) {
-            LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
-            response = query.get();
-        }
-        assertThat(response).matches(condition);
-        return response;
+        return await("the cluster status").until(query::get, condition);
     }
 
     @Test

@@ -16,15 +16,17 @@ import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
+import dev.weir.testkit.Await;
 
 import io.grpc.StatusRuntimeException;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,9 +34,9 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /// Tests `DeleteRecords` and its effect on reads, through the gRPC API of three nodes.
@@ -42,12 +44,12 @@ class DeleteRecordsApiTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
 
     @BeforeAll
     static void start() {
         cluster =
-                ThreeNodeCluster.start(directory, Map.of("log.retention.check.interval.ms", "100"));
+                TestCluster.ofThree(directory, Map.of("log.retention.check.interval.ms", "100"));
     }
 
     @AfterAll
@@ -253,6 +255,7 @@ class DeleteRecordsApiTest {
 
     @Test
     @Timeout(120)
+    @Tag("long")
     void deletionSurvivesLeaderChangeAndRestart() {
         // given: a replica that is offline during the deletion and is next in line for leadership
         var topic = filled("gone", "delete");
@@ -279,8 +282,6 @@ class DeleteRecordsApiTest {
     }
 
     private static void await(BooleanSupplier condition) {
-        while (!condition.getAsBoolean()) {
-            LockSupport.parkNanos(5_000_000);
-        }
+        Await.await().atMost(Duration.ofMinutes(2)).until(condition::getAsBoolean);
     }
 }

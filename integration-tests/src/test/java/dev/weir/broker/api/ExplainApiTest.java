@@ -4,6 +4,7 @@ package dev.weir.broker.api;
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -24,6 +25,8 @@ import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.RelevantConfig;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicRef;
+import dev.weir.broker.SharedCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.log.journal.JournalFile;
@@ -42,7 +45,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 
 /// Tests the findings that the gRPC explain service of a single node returns for partitions and
 /// records.
@@ -51,64 +53,62 @@ public class ExplainApiTest {
 
     private static final long TIMEOUT_SECONDS = 20;
 
+    @SharedCluster private static TestNode shared;
+
     @TempDir private Path directory;
 
     @Test
     void explainsRecordWithBatchButWithoutPayload() {
-        try (var node = TestNode.start(directory, Map.of())) {
-            var client = new TestApiClient(node.channel());
-            var topic = client.createTopic("t", 1);
-            client.append(topic, TestApiClient.sequenced(77, 0, 0, "secret", "b"));
+        var client = new TestApiClient(shared.channel());
+        var topic = client.createTopic("explain-record", 1);
+        client.append(topic, TestApiClient.sequenced(77, 0, 0, "secret", "b"));
 
-            var existing = record(node.channel(), topic, 1);
-            var beyond = record(node.channel(), topic, 9);
-            var partition = partition(node.channel(), topic);
+        var existing = record(shared.channel(), topic, 1);
+        var beyond = record(shared.channel(), topic, 9);
+        var partition = partition(shared.channel(), topic);
 
-            assertThat(codes(existing.getFindingsList()))
-                    .containsExactly(FindingCode.FINDING_CODE_RECORD_READABLE);
-            assertThat(existing.getBatch().getLastOffset()).isEqualTo(1);
-            assertThat(existing.getBatch().getProducerId()).isEqualTo(77);
-            assertThat(existing.hasTimestampMs()).isTrue();
-            assertThat(existing.toByteString().toStringUtf8()).doesNotContain("secret");
-            assertThat(codes(beyond.getFindingsList()))
-                    .containsExactly(FindingCode.FINDING_CODE_RECORD_NOT_WRITTEN);
-            assertThat(beyond.getFindings(0).getOffset()).isEqualTo(2);
-            assertThat(beyond.hasBatch()).isFalse();
-            assertThat(codes(partition.getFindingsList()))
-                    .containsExactly(FindingCode.FINDING_CODE_HEALTHY);
-            assertThat(partition.getReplicas(0).getDurableEndOffset()).isEqualTo(2);
-        }
+        assertThat(codes(existing.getFindingsList()))
+                .containsExactly(FindingCode.FINDING_CODE_RECORD_READABLE);
+        assertThat(existing.getBatch().getLastOffset()).isEqualTo(1);
+        assertThat(existing.getBatch().getProducerId()).isEqualTo(77);
+        assertThat(existing.hasTimestampMs()).isTrue();
+        assertThat(existing.toByteString().toStringUtf8()).doesNotContain("secret");
+        assertThat(codes(beyond.getFindingsList()))
+                .containsExactly(FindingCode.FINDING_CODE_RECORD_NOT_WRITTEN);
+        assertThat(beyond.getFindings(0).getOffset()).isEqualTo(2);
+        assertThat(beyond.hasBatch()).isFalse();
+        assertThat(codes(partition.getFindingsList()))
+                .containsExactly(FindingCode.FINDING_CODE_HEALTHY);
+        assertThat(partition.getReplicas(0).getDurableEndOffset()).isEqualTo(2);
     }
 
     @Test
     void explainsDeletedRecordWhoseSegmentStillExists() {
-        try (var node = TestNode.start(directory, Map.of())) {
-            var client = new TestApiClient(node.channel());
-            var topic = client.createTopic("t", 1);
-            client.append(topic, batch("a"));
-            client.append(topic, batch("b"));
-            client.admin()
-                    .deleteRecords(
-                            DeleteRecordsRequest.newBuilder()
-                                    .addPartitions(
-                                            RecordsToDelete.newBuilder()
-                                                    .setTopic(topic)
-                                                    .setBefore(
-                                                            StartPosition.newBuilder()
-                                                                    .setOffset(1)))
-                                    .build());
+        var client = new TestApiClient(shared.channel());
+        var topic = client.createTopic("explain-deleted", 1);
+        client.append(topic, batch("a"));
+        client.append(topic, batch("b"));
+        client.admin()
+                .deleteRecords(
+                        DeleteRecordsRequest.newBuilder()
+                                .addPartitions(
+                                        RecordsToDelete.newBuilder()
+                                                .setTopic(topic)
+                                                .setBefore(
+                                                        StartPosition.newBuilder()
+                                                                .setOffset(1)))
+                                .build());
 
-            assertThat(codes(record(node.channel(), topic, 0).getFindingsList()))
-                    .containsExactly(FindingCode.FINDING_CODE_RECORD_DELETED);
-            assertThat(codes(record(node.channel(), topic, 1).getFindingsList()))
-                    .containsExactly(FindingCode.FINDING_CODE_RECORD_READABLE);
-        }
+        assertThat(codes(record(shared.channel(), topic, 0).getFindingsList()))
+                .containsExactly(FindingCode.FINDING_CODE_RECORD_DELETED);
+        assertThat(codes(record(shared.channel(), topic, 1).getFindingsList()))
+                .containsExactly(FindingCode.FINDING_CODE_RECORD_READABLE);
     }
 
     @Test
     void recordRemovedByRetentionNamesConfigAndSource() {
         try (var node =
-                TestNode.start(directory, Map.of("log.retention.check.interval.ms", "100"))) {
+                TestCluster.singleNode(directory, Map.of("log.retention.check.interval.ms", "100"))) {
             var client = new TestApiClient(node.channel());
             var topic = TestApiClient.topic("short");
             client.admin()
@@ -119,11 +119,11 @@ public class ExplainApiTest {
                                     .putConfigs("retention.ms", "1")
                                     .build());
             client.append(topic, batch("a"));
-            Finding finding;
-            while ((finding = record(node.channel(), topic, 0).getFindings(0)).getCode()
-                    != FindingCode.FINDING_CODE_RECORD_REMOVED) {
-                LockSupport.parkNanos(1_000_000);
-            }
+            var finding =
+                    await("the record is removed")
+                            .until(
+                                    () -> record(node.channel(), topic, 0).getFindings(0),
+                                    first -> first.getCode() == FindingCode.FINDING_CODE_RECORD_REMOVED);
 
             assertThat(finding.getConfigsList())
                     .containsExactly(
@@ -139,16 +139,14 @@ public class ExplainApiTest {
     void reportsHighWatermarkHeldBackByHungDisk() {
         var disk = new SimulatedDisk();
         var resume = new CountDownLatch(1);
-        try (var node = TestNode.startOn(disk, directory, Map.of())) {
+        try (var node = TestCluster.singleNodeOn(disk, directory)) {
             var client = new TestApiClient(node.channel());
             var topic = client.createTopic("hangs", 1);
             client.append(topic, batch("a"));
             hangOnFlush(disk, resume);
             try {
                 append(client, topic);
-                while (isHealthy(partition(node.channel(), topic))) {
-                    LockSupport.parkNanos(10_000_000);
-                }
+                await("a finding").until(() -> !isHealthy(partition(node.channel(), topic)));
 
                 var finding = partition(node.channel(), topic).getFindings(0);
 
@@ -165,25 +163,23 @@ public class ExplainApiTest {
 
     @Test
     void rejectsUnknownTopicPartitionAndNegativeOffset() {
-        try (var node = TestNode.start(directory, Map.of())) {
-            var topic = new TestApiClient(node.channel()).createTopic("t", 1);
+        var topic = new TestApiClient(shared.channel()).createTopic("explain-errors", 1);
 
-            var noTopic = rejection(() -> partition(node.channel(), TestApiClient.topic("none")));
-            var noPartition =
-                    rejection(
-                            () ->
-                                    stub(node.channel())
-                                            .explainPartition(
-                                                    ExplainPartitionRequest.newBuilder()
-                                                            .setTopic(topic)
-                                                            .setPartition(1)
-                                                            .build()));
-            var noOffset = rejection(() -> record(node.channel(), topic, -1));
+        var noTopic = rejection(() -> partition(shared.channel(), TestApiClient.topic("none")));
+        var noPartition =
+                rejection(
+                        () ->
+                                stub(shared.channel())
+                                        .explainPartition(
+                                                ExplainPartitionRequest.newBuilder()
+                                                        .setTopic(topic)
+                                                        .setPartition(1)
+                                                        .build()));
+        var noOffset = rejection(() -> record(shared.channel(), topic, -1));
 
-            assertThat(noTopic.reason()).isEqualTo(ErrorReason.UNKNOWN_TOPIC_OR_PARTITION);
-            assertThat(noPartition.reason()).isEqualTo(ErrorReason.UNKNOWN_TOPIC_OR_PARTITION);
-            assertThat(noOffset.reason()).isEqualTo(ErrorReason.INVALID_REQUEST);
-        }
+        assertThat(noTopic.reason()).isEqualTo(ErrorReason.UNKNOWN_TOPIC_OR_PARTITION);
+        assertThat(noPartition.reason()).isEqualTo(ErrorReason.UNKNOWN_TOPIC_OR_PARTITION);
+        assertThat(noOffset.reason()).isEqualTo(ErrorReason.INVALID_REQUEST);
     }
 
     @Test

@@ -5,6 +5,7 @@ import static dev.weir.broker.api.ExplainApiTest.codes;
 import static dev.weir.broker.api.ExplainApiTest.partition;
 import static dev.weir.broker.api.ExplainApiTest.record;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -14,23 +15,24 @@ import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.FindingCode;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
-import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
+import java.time.Duration;
 
 /// Stops one of three nodes and tests that both remaining nodes explain the consequences.
+@Tag("long")
 class ExplainFromAnyNodeTest {
 
     @Test
     @Timeout(120)
     void anyNodeExplainsStoppedReplicaAndUncommittedRecord(@TempDir Path directory) {
-        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
+        try (var cluster = TestCluster.ofThree(directory)) {
             // Given: a topic that needs all three replicas in sync, and a topic with a single
             // replica.
             var topic = create(cluster, "all", 3);
@@ -43,9 +45,9 @@ class ExplainFromAnyNodeTest {
             cluster.stop(lost);
             append(cluster, one, topic);
             for (int node : new int[] {one, other}) {
-                while (!isBelowMinimum(cluster, node, topic)) {
-                    LockSupport.parkNanos(10_000_000);
-                }
+                await("node " + node + " reports too few replicas")
+                        .atMost(Duration.ofMinutes(2))
+                        .until(() -> isBelowMinimum(cluster, node, topic));
             }
 
             // Then
@@ -75,12 +77,12 @@ class ExplainFromAnyNodeTest {
         }
     }
 
-    private static boolean isBelowMinimum(ThreeNodeCluster cluster, int node, TopicRef topic) {
+    private static boolean isBelowMinimum(TestCluster cluster, int node, TopicRef topic) {
         return codes(partition(cluster.channel(node), topic).getFindingsList())
                 .contains(FindingCode.FINDING_CODE_NOT_ENOUGH_REPLICAS);
     }
 
-    private static TopicRef create(ThreeNodeCluster cluster, String name, int replicas) {
+    private static TopicRef create(TestCluster cluster, String name, int replicas) {
         new TestApiClient(cluster.channel(1))
                 .admin()
                 .createTopic(
@@ -93,7 +95,7 @@ class ExplainFromAnyNodeTest {
         return TestApiClient.topic(name);
     }
 
-    private static void append(ThreeNodeCluster cluster, int node, TopicRef topic) {
+    private static void append(TestCluster cluster, int node, TopicRef topic) {
         new TestApiClient(cluster.channel(node))
                 .produce()
                 .append(

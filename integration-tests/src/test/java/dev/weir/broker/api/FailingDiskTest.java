@@ -4,6 +4,7 @@ package dev.weir.broker.api;
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -27,7 +28,7 @@ import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.StoredRecord;
 import dev.weir.api.v1.Subscribe;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.TestNode;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.journal.JournalFile;
@@ -37,18 +38,16 @@ import dev.weir.log.sim.SimulatedDisk;
 
 import io.grpc.netty.NettyChannelBuilder;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /// Tests the responses that gRPC clients get from a node whose simulated disk fails, hangs or
 /// corrupts data.
@@ -64,7 +63,7 @@ class FailingDiskTest {
 
     @Test
     void failedFlushRejectsWritesAndKeepsServingReads() {
-        try (var node = TestNode.startOn(disk, directory, Map.of())) {
+        try (var node = TestCluster.singleNodeOn(disk, directory)) {
             var client = new TestApiClient(node.channel());
             var topic = client.createTopic("fails", 1);
             var other = client.createTopic("same-disk", 1);
@@ -92,7 +91,7 @@ class FailingDiskTest {
 
     @Test
     void startsWithoutRebootAfterFileSystemWasReadOnly() {
-        try (var node = TestNode.startOn(disk, directory, Map.of())) {
+        try (var node = TestCluster.singleNodeOn(disk, directory)) {
             var client = new TestApiClient(node.channel());
             var topic = client.createTopic("read-only", 1);
             client.append(topic, batch("kept"));
@@ -110,8 +109,9 @@ class FailingDiskTest {
     }
 
     @Test
+    @Tag("long")
     void onlyReplicaThatLostSegmentIsSalvagedInsteadOfElectedUncleanly() {
-        try (var node = TestNode.startOn(disk, directory, Map.of())) {
+        try (var node = TestCluster.singleNodeOn(disk, directory)) {
             var topic = new TestApiClient(node.channel()).createTopic("lost", 1);
             new TestApiClient(node.channel()).append(topic, batch("deleted"));
             node.restart(() -> {});
@@ -148,40 +148,33 @@ class FailingDiskTest {
                     .isEqualTo(ErrorReason.SALVAGE_REQUIRED);
             assertThat(client.admin().salvagePartition(salvage).getLostList())
                     .containsExactly(OffsetRange.newBuilder().setEndOffset(1).build());
-            await(
-                    () ->
-                            catchThrowable(
-                                            () ->
-                                                    assertThat(read(client, topic, 1))
-                                                            .containsExactly("kept"))
-                                    == null);
+            await()
+                    .until(
+                            () ->
+                                    catchThrowable(
+                                                    () ->
+                                                            assertThat(read(client, topic, 1))
+                                                                    .containsExactly("kept"))
+                                            == null);
         }
     }
 
     private static void awaitNoLeader(TestApiClient client, TopicRef topic) {
         var describe = DescribeTopicRequest.newBuilder().setTopic(topic).build();
-        await(
-                () ->
-                        !client.metadata()
-                                .describeTopic(describe)
-                                .getTopic()
-                                .getPartitions(0)
-                                .hasLeader());
-    }
-
-    private static void await(BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime())
-                    .as("time at which the condition was still false")
-                    .isLessThan(deadlineNs);
-            LockSupport.parkNanos(20_000_000);
-        }
+        await()
+                .until(
+                        () ->
+                                !client.metadata()
+                                        .describeTopic(describe)
+                                        .getTopic()
+                                        .getPartitions(0)
+                                        .hasLeader());
     }
 
     @Test
+    @Tag("long")
     void reportsUnknownOutcomeBeforeCallerDeadline() throws Exception {
-        try (var node = TestNode.startOn(disk, directory, Map.of())) {
+        try (var node = TestCluster.singleNodeOn(disk, directory)) {
             var client = new TestApiClient(node.channel());
             var topic = client.createTopic("hangs", 1);
             client.append(topic, batch("a"));
@@ -207,7 +200,7 @@ class FailingDiskTest {
 
     @Test
     void neverServesCorruptStoredBatch() {
-        try (var node = TestNode.startOn(disk, directory, Map.of())) {
+        try (var node = TestCluster.singleNodeOn(disk, directory)) {
             var topic = new TestApiClient(node.channel()).createTopic("rots", 1);
             for (var value : List.of("sound", "needle", "sound too")) {
                 new TestApiClient(node.channel()).append(topic, batch(value));
@@ -230,8 +223,9 @@ class FailingDiskTest {
     }
 
     @Test
+    @Tag("long")
     void partitionHasNoLeaderWhileLogIsOpening() throws Exception {
-        try (var node = TestNode.startOn(disk, directory, Map.of())) {
+        try (var node = TestCluster.singleNodeOn(disk, directory)) {
             var client = new TestApiClient(node.channel());
             var topic = TestApiClient.topic("opens");
             CompletableFuture<?> created;
@@ -251,19 +245,15 @@ class FailingDiskTest {
 
     private static TestApiClient.Rejection rejectionOnceTopicExists(
             TestApiClient client, TopicRef topic) {
-        var deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-        while (System.nanoTime() < deadlineNs) {
-            var rejection = rejection(() -> client.append(topic, batch("early")));
-            if (rejection.reason() != ErrorReason.UNKNOWN_TOPIC_OR_PARTITION) {
-                return rejection;
-            }
-        }
-        throw new AssertionError("topic " + topic.getName() + " was not created in time");
+        return await("topic " + topic.getName() + " exists")
+                .until(
+                        () -> rejection(() -> client.append(topic, batch("early"))),
+                        rejection -> rejection.reason() != ErrorReason.UNKNOWN_TOPIC_OR_PARTITION);
     }
 
     @Test
     void rejectsCallsUntilReadyAndEpochsFromBeforeRestart() throws Exception {
-        try (var node = TestNode.startOn(disk, directory, Map.of())) {
+        try (var node = TestCluster.singleNodeOn(disk, directory)) {
             var topic = new TestApiClient(node.channel()).createTopic("restarts", 1);
             int before =
                     new TestApiClient(node.channel()).append(topic, batch("a")).getLeaderEpoch();

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -21,11 +21,8 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /// Tests `max.compaction.lag.ms` (KIP-354) on three nodes.
 class MaxCompactionLagTest {
@@ -35,13 +32,13 @@ class MaxCompactionLagTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static WeirClient client;
 
     @BeforeAll
     static void start() {
         cluster =
-                ThreeNodeCluster.start(directory, Map.of("log.retention.check.interval.ms", "100"));
+                TestCluster.ofThree(directory, Map.of("log.retention.check.interval.ms", "100"));
         client = WeirClient.connect("127.0.0.1:" + cluster.node(1).port());
     }
 
@@ -60,23 +57,15 @@ class MaxCompactionLagTest {
                 producer.send(ProducerRecord.of("idle", new byte[1], bytes)).join();
             }
         }
-        await("replication", () -> segmentsContaining("obsolete-value") == 3);
+        await("replication").until(() -> segmentsContaining("obsolete-value") == 3);
 
         alter("idle", Map.of(MAX, "100"));
 
-        await(
-                "compaction",
-                () ->
-                        segmentsContaining("obsolete-value") == 0
-                                && segmentsContaining("current-value") == 3);
-    }
-
-    private static void await(String description, BooleanSupplier condition) {
-        long deadline = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("time until %s", description).isLessThan(deadline);
-            LockSupport.parkNanos(50_000_000);
-        }
+        await("compaction")
+                .until(
+                        () ->
+                                segmentsContaining("obsolete-value") == 0
+                                        && segmentsContaining("current-value") == 3);
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.FetchRequest;
@@ -8,7 +9,7 @@ import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.Subscribe;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.client.ConsumerRecord;
@@ -42,12 +43,12 @@ class RackAwareReadTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static WeirClient client;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
+        cluster = TestCluster.ofThree(directory);
         client =
                 WeirClient.connect(
                         "127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d"
@@ -67,13 +68,12 @@ class RackAwareReadTest {
     /// the leader's id.
     private static int createTopic(String topic) throws InterruptedException {
         client.admin().createTopic(new NewTopic(topic, 1, 3, Map.of()), false);
-        while (true) {
-            var partition = client.admin().describeTopic(topic).partitions().getFirst();
-            if (partition.leader().isPresent() && partition.isr().size() == 3) {
-                return partition.leader().getAsInt();
-            }
-            Thread.onSpinWait();
-        }
+        return await("all replicas are in sync")
+                .until(
+                        () -> client.admin().describeTopic(topic).partitions().getFirst(),
+                        partition -> partition.leader().isPresent() && partition.isr().size() == 3)
+                .leader()
+                .getAsInt();
     }
 
     private static Reader reader(String topic, int rackNode) {

@@ -12,7 +12,7 @@ import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.ReassignmentState;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.client.Admin;
 import dev.weir.client.ClientException;
@@ -26,6 +26,7 @@ import dev.weir.client.ReplicaUsage;
 import dev.weir.client.TopicDescription;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.Await;
 
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -43,8 +44,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -60,7 +59,7 @@ class ReassignmentApiTest {
     private static final String MIN_FREE = "replica.reassignment.min.free.bytes";
 
     @TempDir private static Path directory;
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static WeirClient client;
     private static Admin admin;
     private static ReassignmentAdmin reassignments;
@@ -68,7 +67,7 @@ class ReassignmentApiTest {
     @BeforeAll
     static void start() {
         // Without racks, the new node gets an equal share.
-        cluster = ThreeNodeCluster.start(directory, Map.of("broker.rack", "main"));
+        cluster = TestCluster.ofThree(directory, Map.of("broker.rack", "main"));
         client = WeirClient.connect(address(2) + "," + address(3));
         admin = client.admin();
         reassignments = admin.reassignments();
@@ -101,16 +100,7 @@ class ReassignmentApiTest {
     }
 
     private static <T> T await(Supplier<T> value, Predicate<T> condition) {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        var latest = value.get();
-        while (!condition.test(latest)) {
-            assertThat(System.nanoTime())
-                    .as("still waiting, with %s", latest)
-                    .isLessThan(deadlineNs);
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
-            latest = value.get();
-        }
-        return latest;
+        return Await.await().until(value::get, condition);
     }
 
     private static void awaitCompletion() {
@@ -168,7 +158,7 @@ class ReassignmentApiTest {
     @Test
     @Order(2)
     void newNodeReceivesItsShareOfReplicasAndLeadershipsAutomatically() {
-        cluster.startObserver(4, directory, Map.of("broker.rack", "main"));
+        cluster.startObserver(4, Map.of("broker.rack", "main"));
         cluster.awaitMetadataSync();
 
         await(reassignments::list, list -> list.getNodesCount() == 0);
@@ -257,7 +247,7 @@ class ReassignmentApiTest {
     @Order(6)
     void reassignmentToADeadNodeSaysSoAndEndsWithACancelOrAnotherTarget() {
         set("replica.balance.on.join.enable", false);
-        cluster.startObserver(5, directory, Map.of("broker.rack", "main"));
+        cluster.startObserver(5, Map.of("broker.rack", "main"));
         create("single", 2, 1);
         var first = new TopicPartition("single", 0);
         var second = new TopicPartition("single", 1);
@@ -380,8 +370,8 @@ class ReassignmentApiTest {
     @Order(10)
     void cancelIsRefusedIfTheOriginalReplicasAreDead() {
         var partition = new TopicPartition("moving", 0);
-        cluster.startObserver(6, directory);
-        cluster.startObserver(7, directory);
+        cluster.startObserver(6);
+        cluster.startObserver(7);
         create("moving", 1, 1);
         reassignments.reassign(Map.of(partition, List.of(6)), false);
         awaitCompletion();

@@ -3,7 +3,7 @@ package dev.weir.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.client.Admin;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.ConsumerConfig;
@@ -18,6 +18,7 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.record.Compression;
+import dev.weir.testkit.Await;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -42,7 +43,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
@@ -54,17 +54,18 @@ import java.util.stream.IntStream;
 class ReplicaReassignmentTest {
     private static final String LIMIT = "replica.catchup.bytes.per.second";
     private static final Duration POLL = Duration.ofMillis(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     @TempDir private static Path directory;
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static String bootstrap;
     private static WeirClient client;
     private static Admin admin;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
-        cluster.startObserver(4, directory);
+        cluster = TestCluster.ofThree(directory);
+        cluster.startObserver(4);
         bootstrap = "127.0.0.1:" + cluster.node(1).port();
         client = WeirClient.connect(bootstrap);
         admin = client.admin();
@@ -292,16 +293,10 @@ class ReplicaReassignmentTest {
     }
 
     private static void await(BooleanSupplier condition) {
-        pollUntil(() -> LockSupport.parkNanos(POLL.toNanos()), condition);
+        Await.await().atMost(TIMEOUT).until(condition::getAsBoolean);
     }
 
     private static void pollUntil(Runnable poll, BooleanSupplier condition) {
-        long startNs = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            assertThat(Duration.ofNanos(System.nanoTime() - startNs))
-                    .as("time waited for the condition")
-                    .isLessThan(Duration.ofSeconds(90));
-            poll.run();
-        }
+        Await.repeatUntil("the consumers have read enough", TIMEOUT, condition, poll);
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.api;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.AppendRequest;
@@ -10,7 +11,7 @@ import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 
 import io.grpc.StatusRuntimeException;
 
@@ -19,9 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /// Tests that a topic with three replicas is replicated and stays readable and writable during a
@@ -35,19 +33,18 @@ class ReplicatedTopicTest {
 
     @Test
     void recordsAreReplicatedAndSurviveRollingRestart() {
-        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
+        try (var cluster = TestCluster.ofThree(directory)) {
             create(cluster);
             produce(cluster, 1, 0);
             // Each node has an in-sync lane to each of its two leaders and each of its two
             // followers.
             for (var node = 1; node <= 3; node++) {
                 int each = node;
-                await(
-                        "four replication streams are open",
-                        () -> metric(cluster, each, "weir_replication_open_links") == 4);
-                await(
-                        "all replicated batches are written",
-                        () -> metric(cluster, each, "weir_replication_budget_used_bytes") == 0);
+                await("four replication streams are open")
+                        .until(() -> metric(cluster, each, "weir_replication_open_links") == 4);
+                await("all replicated batches are written")
+                        .until(
+                                () -> metric(cluster, each, "weir_replication_budget_used_bytes") == 0);
                 assertThat(metric(cluster, node, "weir_replication_sent_bytes_total")).isPositive();
                 assertThat(metric(cluster, node, "weir_replication_received_bytes_total"))
                         .isPositive();
@@ -57,30 +54,30 @@ class ReplicatedTopicTest {
                 int stopped = round;
                 int other = round % 3 + 1;
                 cluster.stop(stopped);
-                await(
-                        "the stopped node is neither a leader nor in an ISR",
-                        () ->
-                                describe(cluster, other).stream()
-                                        .noneMatch(
-                                                p ->
-                                                        p.getLeader() == stopped
-                                                                || p.getIsrList()
-                                                                        .contains(stopped)));
+                await("the stopped node is neither a leader nor in an ISR")
+                        .until(
+                                () ->
+                                        describe(cluster, other).stream()
+                                                .noneMatch(
+                                                        p ->
+                                                                p.getLeader() == stopped
+                                                                        || p.getIsrList()
+                                                                                .contains(stopped)));
                 produce(cluster, other, round);
                 assertReadable(cluster, other, round + 1);
                 cluster.start(stopped);
-                await(
-                        "all replicas are in sync",
-                        () ->
-                                describe(cluster, other).stream()
-                                        .allMatch(p -> p.getIsrCount() == 3));
+                await("all replicas are in sync")
+                        .until(
+                                () ->
+                                        describe(cluster, other).stream()
+                                                .allMatch(p -> p.getIsrCount() == 3));
                 assertReadable(cluster, stopped, round + 1);
             }
             assertThat(cluster.halts()).isEmpty();
         }
     }
 
-    private static void create(ThreeNodeCluster cluster) {
+    private static void create(TestCluster cluster) {
         client(cluster, 1)
                 .admin()
                 .createTopic(
@@ -91,7 +88,7 @@ class ReplicatedTopicTest {
                                 .build());
     }
 
-    private static void produce(ThreeNodeCluster cluster, int node, int round) {
+    private static void produce(TestCluster cluster, int node, int round) {
         for (var partition = 0; partition < PARTITIONS; partition++) {
             client(cluster, node)
                     .produce()
@@ -104,7 +101,7 @@ class ReplicatedTopicTest {
         }
     }
 
-    private static void assertReadable(ThreeNodeCluster cluster, int node, int records) {
+    private static void assertReadable(TestCluster cluster, int node, int records) {
         for (var partition = 0; partition < PARTITIONS; partition++) {
             long next = 0;
             long highWatermark;
@@ -124,7 +121,7 @@ class ReplicatedTopicTest {
         }
     }
 
-    private static List<PartitionDescription> describe(ThreeNodeCluster cluster, int node) {
+    private static List<PartitionDescription> describe(TestCluster cluster, int node) {
         try {
             return client(cluster, node)
                     .metadata()
@@ -136,25 +133,15 @@ class ReplicatedTopicTest {
         }
     }
 
-    private static TestApiClient client(ThreeNodeCluster cluster, int node) {
+    private static TestApiClient client(TestCluster cluster, int node) {
         return new TestApiClient(cluster.channel(node));
     }
 
-    private static double metric(ThreeNodeCluster cluster, int node, String name) {
+    private static double metric(TestCluster cluster, int node, String name) {
         var line =
                 Pattern.compile("(?m)^" + name + " (\\S+)$")
                         .matcher(cluster.node(node).scrapeMetrics());
         assertThat(line.find()).as(name).isTrue();
         return Double.parseDouble(line.group(1));
-    }
-
-    private static void await(String description, BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + 60_000_000_000L;
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() > deadlineNs) {
-                throw new AssertionError("timed out after 60 s waiting until " + description);
-            }
-            LockSupport.parkNanos(20_000_000);
-        }
     }
 }

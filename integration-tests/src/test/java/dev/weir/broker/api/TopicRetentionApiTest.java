@@ -4,6 +4,7 @@ package dev.weir.broker.api;
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -19,7 +20,7 @@ import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.StoredRecord;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.TestNode;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
 
 import org.junit.jupiter.api.Test;
@@ -30,7 +31,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 
 /// Tests retention and compaction through the gRPC API of a single node.
 class TopicRetentionApiTest {
@@ -43,7 +43,7 @@ class TopicRetentionApiTest {
     @Test
     @Timeout(60)
     void retentionDeletesExpiredRecordsAndOffsetsContinue(@TempDir Path directory) {
-        try (var node = TestNode.start(directory, FREQUENT_CHECKS)) {
+        try (var node = TestCluster.singleNode(directory, FREQUENT_CHECKS)) {
             var client = new TestApiClient(node.channel());
             var topic = TestApiClient.topic("short");
             client.admin()
@@ -55,9 +55,7 @@ class TopicRetentionApiTest {
                                     .build());
             client.append(topic, batch("a", "b"));
 
-            while (client.readAll(topic).getLogStartOffset() < 2) {
-                LockSupport.parkNanos(1_000_000);
-            }
+            await("retention").until(() -> client.readAll(topic).getLogStartOffset() >= 2);
 
             var rejection =
                     rejection(
@@ -97,7 +95,7 @@ class TopicRetentionApiTest {
     @Test
     @Timeout(60)
     void compactionKeepsLastRecordOfEachKey(@TempDir Path directory) {
-        try (var node = TestNode.start(directory, FREQUENT_CHECKS)) {
+        try (var node = TestCluster.singleNode(directory, FREQUENT_CHECKS)) {
             var client = new TestApiClient(node.channel());
             var topic = TestApiClient.topic("table");
             client.admin()
@@ -112,10 +110,8 @@ class TopicRetentionApiTest {
                 client.produce().append(keyed(topic, i));
             }
 
-            List<StoredRecord> remaining;
-            while ((remaining = all(client, topic)).size() > 60 / 2) {
-                LockSupport.parkNanos(1_000_000);
-            }
+            var remaining =
+                    await("compaction").until(() -> all(client, topic), all -> all.size() <= 60 / 2);
 
             assertThat(
                             remaining.stream()

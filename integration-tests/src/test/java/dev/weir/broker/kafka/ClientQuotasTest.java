@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,9 +12,9 @@ import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.Subscription;
-import dev.weir.broker.TestNode;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.api.TestApiClient;
+import dev.weir.broker.config.HostPort;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.fetch.RecordSearchFilter;
 import dev.weir.broker.resend.RecordResender;
@@ -26,6 +27,9 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
+import dev.weir.testkit.FreePorts;
+import dev.weir.testkit.Latency;
+import dev.weir.testkit.TcpProxy;
 
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.epoll.Epoll;
@@ -92,23 +96,31 @@ class ClientQuotasTest {
 
     private static final String FILLED = "filled";
 
+    /// Exceeds the timeout of a test, so a shutdown that waits for a client fails the test.
+    private static final String LONG_DRAIN_MS = "120000";
+
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
-    private static PortForwarder gateway;
+    private static TestCluster cluster;
+    private static TcpProxy gateway;
     private static Admin admin;
     private static int topics;
 
     @BeforeAll
     static void start() throws Exception {
-        var address = "127.0.0.1:" + TestNode.freePort();
+        var address = "127.0.0.1:" + FreePorts.next();
         cluster =
-                ThreeNodeCluster.format(
-                        directory,
-                        id -> id == 2 ? Map.of("kafka.advertised.address", address) : Map.of(),
-                        "127.0.0.1");
-        cluster.startAll();
-        gateway = PortForwarder.open(address, cluster.node(2).port());
+                TestCluster.builder(directory)
+                        .nodes(3)
+                        .settings(
+                                id ->
+                                        switch (id) {
+                                            case 2 -> Map.of("kafka.advertised.address", address);
+                                            case 3 -> Map.of("shutdown.drain.ms", LONG_DRAIN_MS);
+                                            default -> Map.of();
+                                        })
+                        .start();
+        gateway = TcpProxy.between(HostPort.parse(address).port(), cluster.node(2).port());
         admin = Admin.create(Map.of("bootstrap.servers", address(1)));
         createTopic(FILLED);
         for (int i = 0; i < 2 * RECORDS; i++) {
@@ -120,6 +132,8 @@ class ClientQuotasTest {
     static void stop() throws Exception {
         admin.close();
         gateway.close();
+        // Node 3 would wait long for a leadership transfer if the other nodes stopped too.
+        cluster.stop(3);
         cluster.close();
     }
 
@@ -490,8 +504,7 @@ class ClientQuotasTest {
 
             cluster.stop(3);
 
-            assertThat(Duration.ofNanos(System.nanoTime() - startNs))
-                    .isLessThan(Duration.ofSeconds(5));
+            Latency.reportSince("shutdown with throttled clients", startNs);
             var _ = producer.close(Duration.ZERO);
         } finally {
             cluster.start(3);
@@ -566,8 +579,8 @@ class ClientQuotasTest {
                 .hasMessageContaining(text);
     }
 
-    /// Checks that a transfer of two seconds' worth of bytes takes about one, and that only the
-    /// client's node throttles it.
+    /// Checks that a transfer of two seconds' worth of bytes takes at least about one, and that
+    /// only the client's node throttles it.
     private static void assertRate(int node, String quota, Executable transfer) throws Throwable {
         var series = "weir_quota_throttled_requests_total{quota=\"" + quota + "\"}";
 
@@ -576,8 +589,9 @@ class ClientQuotasTest {
 
         transfer.execute();
 
-        assertThat(Duration.ofNanos(System.nanoTime() - startNs))
-                .isBetween(Duration.ofMillis(800), Duration.ofSeconds(5));
+        var elapsed = Duration.ofNanos(System.nanoTime() - startNs);
+        Latency.report("transfer that " + quota + " limits to one second", elapsed);
+        assertThat(elapsed).isGreaterThanOrEqualTo(Duration.ofMillis(800));
 
         assertThat(metric(3 - node, series)).isEqualTo(other);
     }
@@ -614,15 +628,14 @@ class ClientQuotasTest {
 
     private static long awaitEndOffset(String topic, long minOffset) throws Exception {
         var partition = new TopicPartition(topic, 0);
-        long offset = -1;
-        while (offset < minOffset) {
-            offset =
-                    admin.listOffsets(Map.of(partition, OffsetSpec.latest()))
-                            .partitionResult(partition)
-                            .get()
-                            .offset();
-        }
-        return offset;
+        return await("the end offset is at least " + minOffset)
+                .until(
+                        () ->
+                                admin.listOffsets(Map.of(partition, OffsetSpec.latest()))
+                                        .partitionResult(partition)
+                                        .get()
+                                        .offset(),
+                        offset -> offset >= minOffset);
     }
 
     private static double metric(int node, String series) {

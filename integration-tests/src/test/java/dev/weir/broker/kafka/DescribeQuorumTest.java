@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.DescribeQuorumRequest;
 import dev.weir.api.v1.DescribeQuorumResponse;
 import dev.weir.api.v1.MetadataServiceGrpc;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
@@ -25,8 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /// Tests `DescribeQuorum` on three voters and one observer. The tests are ordered, because the
@@ -38,12 +37,12 @@ class DescribeQuorumTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of("shutdown.drain.ms", "500"));
-        cluster.startObserver(OBSERVER, directory);
+        cluster = TestCluster.ofThree(directory, Map.of("shutdown.drain.ms", "500"));
+        cluster.startObserver(OBSERVER);
     }
 
     @AfterAll
@@ -55,7 +54,7 @@ class DescribeQuorumTest {
     @Order(1)
     void everyNodeReportsNoLagForAnIdleQuorum() {
         for (int node : List.of(1, 2, 3, OBSERVER)) {
-            eventually(() -> assertNoLag(node));
+            await().untilAsserted(() -> assertNoLag(node));
         }
     }
 
@@ -104,29 +103,14 @@ class DescribeQuorumTest {
     void withoutALeaderKafkaGetsATimeoutAndGrpcTheLocalView() {
         cluster.stop(log(OBSERVER).leaderId());
 
-        eventually(
-                () ->
-                        assertThat(kafka(OBSERVER).errorCode())
-                                .isEqualTo(Errors.REQUEST_TIMED_OUT.code()));
+        await()
+                .untilAsserted(
+                        () ->
+                                assertThat(kafka(OBSERVER).errorCode())
+                                        .isEqualTo(Errors.REQUEST_TIMED_OUT.code()));
         assertThat(grpc(OBSERVER).getVotersList())
                 .hasSize(3)
                 .noneMatch(voter -> voter.hasMatchIndex());
-    }
-
-    /// Repeats assertions until they hold, for at most 60 seconds.
-    private static void eventually(Runnable assertions) {
-        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (true) {
-            try {
-                assertions.run();
-                return;
-            } catch (AssertionError e) {
-                if (System.nanoTime() - deadlineNanos > 0) {
-                    throw e;
-                }
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
-            }
-        }
     }
 
     private static long endOffset(PartitionData log, int voter) {

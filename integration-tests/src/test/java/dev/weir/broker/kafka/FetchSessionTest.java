@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
@@ -47,7 +49,7 @@ class FetchSessionTest {
 
     @BeforeAll
     static void start() {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
     }
 
     @AfterAll
@@ -163,16 +165,10 @@ class FetchSessionTest {
         write(0, "x".repeat(5_000));
         write(1, "other");
         // Partition 1 may report its new records slightly later. It must then be served next.
-        boolean isServed = false;
-        for (long endNs = System.nanoTime() + 20_000_000_000L;
-                !isServed && System.nanoTime() < endNs; ) {
-            var one = request(epoch++).setSessionId(session).setMaxBytes(1);
-            isServed |=
-                    partitions(send(one)).stream()
-                            .anyMatch(partitionData -> partitionData.partitionIndex() == 1);
-        }
-
-        assertThat(isServed).isTrue();
+        await("partition 1 is served")
+                .until(
+                        () -> partitions(send(request(epoch++).setSessionId(session).setMaxBytes(1))),
+                        served -> served.stream().anyMatch(data -> data.partitionIndex() == 1));
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.AssignedPartition;
@@ -11,19 +12,17 @@ import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.MemberCommit;
 import dev.weir.api.v1.Subscription;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.BrokerNode;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.api.TestGroupMember;
-import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
-import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.kafka.KafkaApi;
 
 import io.grpc.ManagedChannel;
-import io.grpc.ManagedChannelBuilder;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -84,7 +83,7 @@ class GroupAuthorizationTest {
     /// The resources that have been authorized.
     private static final Set<Resource> CHECKED = ConcurrentHashMap.newKeySet();
 
-    private static BrokerNode node;
+    private static TestNode node;
     private static ManagedChannel channel;
     private static Admin admin;
 
@@ -96,23 +95,17 @@ class GroupAuthorizationTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        var config = BrokerConfig.of(TestNode.settings(directory, UUID.randomUUID()));
-        TestNode.format(config);
-        node =
-                BrokerNode.launch(
-                        config,
-                        (_, _) -> {},
-                        Authenticator.NONE,
-                        (_, action) -> {
-                            CHECKED.add(action.resource());
-                            return !(isRestricted
-                                    && action.resource() instanceof Resource.Topic(var name)
-                                    && name.startsWith("secret"));
-                        });
-        node.awaitReady();
-        channel = ManagedChannelBuilder.forAddress("127.0.0.1", node.port()).usePlaintext().build();
-        admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + node.port()));
-        client = new RawKafkaClient(node.port());
+        Authorizer authorizer =
+                (_, action) -> {
+                    CHECKED.add(action.resource());
+                    return !(isRestricted
+                            && action.resource() instanceof Resource.Topic(var name)
+                            && name.startsWith("secret"));
+                };
+        node = TestCluster.builder(directory).authorizer(authorizer).startSingleNode();
+        channel = node.channel();
+        admin = Admin.create(Map.of("bootstrap.servers", node.address()));
+        client = new RawKafkaClient(node.node().port());
         var created =
                 admin.createTopics(
                         List.of(
@@ -129,7 +122,6 @@ class GroupAuthorizationTest {
     static void stop() {
         client.close();
         admin.close();
-        channel.shutdownNow();
         node.close();
     }
 
@@ -289,12 +281,10 @@ class GroupAuthorizationTest {
                                 .errorCode())
                 .isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED.code());
         // The leader is told its own subscription, but not that of another member.
-        try (var other = new RawKafkaClient(node.port())) {
+        try (var other = new RawKafkaClient(node.node().port())) {
             assertThat(join(joined.memberId(), "secret").errorCode()).isZero();
             other.send(KafkaApi.JOIN_GROUP, 3, joinRequest("", "secret"));
-            while (describe("classic").split("member_id").length < 3) {
-                Thread.onSpinWait();
-            }
+            await("two members").until(() -> describe("classic").split("member_id").length >= 3);
             assertThat(join(joined.memberId(), "open").errorCode())
                     .isEqualTo(Errors.GROUP_AUTHORIZATION_FAILED.code());
         }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static dev.weir.testkit.Await.repeatUntil;
+
+import dev.weir.testkit.Await;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -43,8 +45,8 @@ final class KafkaClientTestUtils {
         }
     }
 
-    /// Reads all partitions from the beginning until `count` values have arrived or the timeout
-    /// expires. The values of each partition are in order.
+    /// Reads all partitions from the beginning until `count` values have arrived. The values of
+    /// each partition are in order.
     static List<String> consume(String bootstrap, String topic, int partitions, int count) {
         var config =
                 Map.<String, Object>of(
@@ -58,10 +60,13 @@ final class KafkaClientTestUtils {
                             .toList();
             consumer.assign(all);
             consumer.seekToBeginning(all);
-            long end = System.nanoTime() + TIMEOUT.toNanos();
-            while (read.size() < count && System.nanoTime() < end) {
-                consumer.poll(Duration.ofMillis(500)).forEach(record -> read.add(record.value()));
-            }
+            repeatUntil(
+                    count + " records",
+                    Await.TIMEOUT,
+                    () -> read.size() >= count,
+                    () ->
+                            consumer.poll(Duration.ofMillis(500))
+                                    .forEach(record -> read.add(record.value())));
         }
         return read;
     }
@@ -97,13 +102,13 @@ final class KafkaClientTestUtils {
         try (var consumer = consumer(bootstrap, "read_committed")) {
             consumer.assign(List.of(partition));
             consumer.seek(partition, 0);
-            long deadlineNs = System.nanoTime() + TIMEOUT.toNanos();
-            while (consumer.position(partition) < endOffset) {
-                assertThat(System.nanoTime())
-                        .as("a transaction is still open")
-                        .isLessThan(deadlineNs);
-                consumer.poll(Duration.ofMillis(10)).forEach(record -> read.add(record.value()));
-            }
+            repeatUntil(
+                    "no transaction is open",
+                    TIMEOUT,
+                    () -> consumer.position(partition) >= endOffset,
+                    () ->
+                            consumer.poll(Duration.ofMillis(10))
+                                    .forEach(record -> read.add(record.value())));
         }
         return read;
     }
@@ -157,10 +162,13 @@ final class KafkaClientTestUtils {
         try (var consumer =
                 new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
             consumer.subscribe(List.of(topic));
-            long end = System.nanoTime() + TIMEOUT.toNanos();
-            while (read.size() < count && System.nanoTime() < end) {
-                consumer.poll(Duration.ofMillis(500)).forEach(record -> read.add(record.value()));
-            }
+            repeatUntil(
+                    count + " records",
+                    Await.TIMEOUT,
+                    () -> read.size() >= count,
+                    () ->
+                            consumer.poll(Duration.ofMillis(500))
+                                    .forEach(record -> read.add(record.value())));
             consumer.commitSync();
         }
         return read;

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
@@ -37,6 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -57,7 +60,7 @@ class KafkaConnectionTest {
 
     @BeforeAll
     static void start() {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
         port = node.node().port();
         try (var client = WeirClient.connect("127.0.0.1:" + port)) {
             client.admin().createTopic(new NewTopic(TOPIC, 2, 1, Map.of()), false);
@@ -77,11 +80,13 @@ class KafkaConnectionTest {
     @AfterEach
     void assertAllMemoryIsReleased() throws InterruptedException {
         client.close();
-        long end = System.nanoTime() + 20_000_000_000L;
-        while (!node.node().scrapeMetrics().contains("weir_produce_budget_used_bytes 0.0")) {
-            assertThat(System.nanoTime()).isLessThan(end);
-            Thread.onSpinWait();
-        }
+        await("all memory is released")
+                .atMost(Duration.ofSeconds(20))
+                .until(
+                        () ->
+                                node.node()
+                                        .scrapeMetrics()
+                                        .contains("weir_produce_budget_used_bytes 0.0"));
     }
 
     /// See KIP-511.

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
@@ -20,6 +22,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -50,7 +53,7 @@ class KafkaFuzzTest {
 
     @BeforeAll
     static void start() {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
         try (var client = WeirClient.connect("127.0.0.1:" + node.node().port())) {
             client.admin()
                     .createTopic(new NewTopic(RandomRequestGenerator.TOPIC, 3, 1, Map.of()), false);
@@ -159,21 +162,18 @@ class KafkaFuzzTest {
     }
 
     private static void assertNoLeaks(String description) {
-        long end = System.nanoTime() + 10_000_000_000L;
-        var wrong = new ArrayList<String>();
-        do {
-            wrong.clear();
-            var metrics = node.node().scrapeMetrics();
-            for (var idle :
-                    List.of(
-                            "weir_produce_budget_used_bytes 0.0",
-                            "weir_kafka_open_connections 0.0",
-                            "weir_kafka_closed_connections_total{cause=\"internal_error\"} 0.0")) {
-                if (!metrics.contains(idle)) {
-                    wrong.add(idle);
-                }
-            }
-        } while (!wrong.isEmpty() && System.nanoTime() < end);
-        assertThat(wrong).as(description).isEmpty();
+        var idle =
+                List.of(
+                        "weir_produce_budget_used_bytes 0.0",
+                        "weir_kafka_open_connections 0.0",
+                        "weir_kafka_closed_connections_total{cause=\"internal_error\"} 0.0");
+        // The deadline precedes the node's own timeouts, which would also release the resources.
+        await(description)
+                .atMost(Duration.ofSeconds(10))
+                .untilAsserted(
+                        () -> {
+                            var metrics = node.node().scrapeMetrics();
+                            assertThat(idle).allMatch(metrics::contains);
+                        });
     }
 }

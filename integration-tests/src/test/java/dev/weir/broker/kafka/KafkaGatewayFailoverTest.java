@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.TestNode;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.config.HostPort;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.record.Compression;
+import dev.weir.testkit.FreePorts;
+import dev.weir.testkit.TcpProxy;
 
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
@@ -33,9 +36,9 @@ class KafkaGatewayFailoverTest {
 
     @Test
     void pipelinedBatchesAreStoredAtMostOnceAndInOrder(@TempDir Path directory) throws IOException {
-        var address = "127.0.0.1:" + TestNode.freePort();
+        var address = "127.0.0.1:" + FreePorts.next();
         try (var cluster =
-                ThreeNodeCluster.start(directory, Map.of("kafka.advertised.address", address))) {
+                TestCluster.ofThree(directory, Map.of("kafka.advertised.address", address))) {
             cluster.createTopic("orders", 1);
             cluster.awaitMetadataSync();
             int leader;
@@ -50,7 +53,7 @@ class KafkaGatewayFailoverTest {
             }
             int gateway = cluster.node(leader % 3 + 1).port();
             try (var raw = new RawKafkaClient(gateway);
-                    var _ = PortForwarder.open(address, gateway)) {
+                    var _ = TcpProxy.between(HostPort.parse(address).port(), gateway)) {
                 var results = new ArrayList<PartitionProduceResponse>();
                 produceUntilStored(raw, results);
                 var stopped = CompletableFuture.runAsync(() -> cluster.stop(leader));
@@ -81,24 +84,30 @@ class KafkaGatewayFailoverTest {
     /// Sends bursts of batches, whose values count up, until the last one of a burst is stored.
     private static void produceUntilStored(
             RawKafkaClient raw, List<PartitionProduceResponse> results) {
-        long endNs = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-        do {
-            assertThat(endNs - System.nanoTime()).as("time left to find a leader").isPositive();
-            for (int n = 0; n < IN_FLIGHT; n++) {
-                var batch =
-                        RecordRequestFactory.batch(
-                                Compression.NONE, String.valueOf(results.size() + n));
-                var _ =
-                        raw.send(
-                                KafkaApi.PRODUCE,
-                                11,
-                                RecordRequestFactory.produce(-1, "orders", 0, batch));
-            }
-            for (int n = 0; n < IN_FLIGHT; n++) {
-                var response = raw.receive().as(new ProduceResponseData(), KafkaApi.PRODUCE, 11);
-                assertThat(response.nodeEndpoints()).isEmpty();
-                results.add(response.responses().iterator().next().partitionResponses().getFirst());
-            }
-        } while (results.getLast().errorCode() != Errors.NONE.code());
+        await("a burst is stored")
+                .pollInterval(Duration.ZERO)
+                .until(
+                        () -> {
+                            produceBurst(raw, results);
+                            return results.getLast().errorCode() == Errors.NONE.code();
+                        });
+    }
+
+    private static void produceBurst(RawKafkaClient raw, List<PartitionProduceResponse> results) {
+        for (int n = 0; n < IN_FLIGHT; n++) {
+            var batch =
+                    RecordRequestFactory.batch(
+                            Compression.NONE, String.valueOf(results.size() + n));
+            var _ =
+                    raw.send(
+                            KafkaApi.PRODUCE,
+                            11,
+                            RecordRequestFactory.produce(-1, "orders", 0, batch));
+        }
+        for (int n = 0; n < IN_FLIGHT; n++) {
+            var response = raw.receive().as(new ProduceResponseData(), KafkaApi.PRODUCE, 11);
+            assertThat(response.nodeEndpoints()).isEmpty();
+            results.add(response.responses().iterator().next().partitionResponses().getFirst());
+        }
     }
 }

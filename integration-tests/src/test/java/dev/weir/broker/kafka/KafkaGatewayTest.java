@@ -3,8 +3,8 @@ package dev.weir.broker.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.TestNode;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.config.HostPort;
 import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Principal;
@@ -13,6 +13,8 @@ import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.record.Compression;
+import dev.weir.testkit.FreePorts;
+import dev.weir.testkit.TcpProxy;
 
 import io.netty.buffer.ByteBufUtil;
 
@@ -75,15 +77,15 @@ class KafkaGatewayTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
-    private static PortForwarder port;
+    private static TestCluster cluster;
+    private static TcpProxy port;
     private static WeirClient client;
     private static String bootstrap;
 
     @BeforeAll
     static void start() throws IOException {
-        bootstrap = "127.0.0.1:" + TestNode.freePort();
-        cluster = ThreeNodeCluster.start(directory, Map.of("kafka.advertised.address", bootstrap));
+        bootstrap = "127.0.0.1:" + FreePorts.next();
+        cluster = TestCluster.ofThree(directory, Map.of("kafka.advertised.address", bootstrap));
         cluster.useAuthorizer(
                 (caller, action) -> {
                     if (action.resource() instanceof Authorizer.Resource.Topic(var topic)
@@ -94,7 +96,7 @@ class KafkaGatewayTest {
                     return true;
                 });
 
-        port = PortForwarder.open(bootstrap, cluster.node(GATEWAY).port());
+        port = TcpProxy.between(HostPort.parse(bootstrap).port(), cluster.node(GATEWAY).port());
         client = WeirClient.connect("127.0.0.1:" + cluster.node(1).port());
     }
 

@@ -6,9 +6,11 @@ import static dev.weir.broker.kafka.RawTransactionalProducer.TIMEOUT_MS;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.TestNode;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.config.HostPort;
 import dev.weir.kafka.KafkaApi;
+import dev.weir.testkit.FreePorts;
+import dev.weir.testkit.TcpProxy;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TransactionListing;
@@ -34,15 +36,15 @@ class KafkaGatewayTransactionsTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
-    private static PortForwarder port;
+    private static TestCluster cluster;
+    private static TcpProxy port;
     private static String bootstrap;
 
     @BeforeAll
     static void start() throws IOException {
-        bootstrap = "127.0.0.1:" + TestNode.freePort();
-        cluster = ThreeNodeCluster.start(directory, Map.of("kafka.advertised.address", bootstrap));
-        port = PortForwarder.open(bootstrap, cluster.node(1).port());
+        bootstrap = "127.0.0.1:" + FreePorts.next();
+        cluster = TestCluster.ofThree(directory, Map.of("kafka.advertised.address", bootstrap));
+        port = TcpProxy.between(HostPort.parse(bootstrap).port(), cluster.node(1).port());
     }
 
     @AfterAll

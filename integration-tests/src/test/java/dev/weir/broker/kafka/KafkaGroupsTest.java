@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.testkit.Await.repeatUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.SharedCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
@@ -34,11 +36,9 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -54,15 +54,13 @@ class KafkaGroupsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int PARTITIONS = 4;
 
-    @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
+    @SharedCluster private static TestCluster cluster;
     private static WeirClient client;
     private static String bootstrap;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
         bootstrap = "127.0.0.1:" + cluster.node(1).port();
         client = WeirClient.connect(bootstrap);
     }
@@ -70,7 +68,6 @@ class KafkaGroupsTest {
     @AfterAll
     static void stop() {
         client.close();
-        cluster.close();
     }
 
     private static void fill(String topic, int from, int end) throws Exception {
@@ -102,19 +99,17 @@ class KafkaGroupsTest {
             List<Consumer<String, String>> consumers,
             List<String> read,
             java.util.function.BooleanSupplier condition) {
-        long end = System.nanoTime() + TIMEOUT.toNanos();
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime())
-                    .as(
-                            "time at which the condition was still false, after "
-                                    + read.size()
-                                    + " records")
-                    .isLessThan(end);
-            for (var each : consumers) {
-                each.poll(Duration.ofMillis(50)).forEach(record -> read.add(record.value()));
-                each.commitSync();
-            }
-        }
+        repeatUntil(
+                "the consumers meet the condition",
+                TIMEOUT,
+                condition,
+                () -> {
+                    for (var each : consumers) {
+                        each.poll(Duration.ofMillis(50))
+                                .forEach(record -> read.add(record.value()));
+                        each.commitSync();
+                    }
+                });
     }
 
     /// Only one of the three nodes is the coordinator. The other two must return an error.

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
@@ -20,6 +21,7 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,13 +42,13 @@ class KafkaRecordsTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static WeirClient client;
     private static String bootstrap;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
+        cluster = TestCluster.ofThree(directory);
         bootstrap = "127.0.0.1:" + cluster.node(1).port();
         client = WeirClient.connect(bootstrap);
     }
@@ -77,13 +79,11 @@ class KafkaRecordsTest {
 
         KafkaClientTestUtils.produce(bootstrap, "counted", 5_000, Map.of("acks", "1"));
 
-        long end = System.nanoTime() + TIMEOUT.toNanos();
         for (int id = 1; id <= 3; id++) {
             var node = cluster.node(id);
-            while (!node.scrapeMetrics().contains("weir_produce_budget_used_bytes 0.0")) {
-                assertThat(System.nanoTime()).as("node " + id).isLessThan(end);
-                Thread.onSpinWait();
-            }
+            await("node " + id + " releases its memory")
+                    .atMost(TIMEOUT)
+                    .until(() -> node.scrapeMetrics().contains("weir_produce_budget_used_bytes 0.0"));
         }
     }
 
@@ -113,6 +113,7 @@ class KafkaRecordsTest {
     /// In KAFKA-15591, batches that were sent before the leader was ready were stored after later
     /// batches.
     @Test
+    @Tag("long")
     void firstRecordsOfNewTopicKeepOrder() throws Exception {
         for (int round = 0; round < 10; round++) {
             var topic = "new-" + round;

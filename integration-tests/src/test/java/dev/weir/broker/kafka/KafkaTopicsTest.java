@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
@@ -53,12 +54,12 @@ class KafkaTopicsTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static Admin admin;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
+        cluster = TestCluster.ofThree(directory);
         admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + cluster.node(1).port()));
     }
 
@@ -287,11 +288,10 @@ class KafkaTopicsTest {
         create(new NewTopic("stored", 2, (short) 3));
         var replica = new TopicPartition("stored", 1);
 
-        var only = onlyDirectory(2);
         // A node creates a replica's files asynchronously, after it receives the topic's metadata.
-        while (!only.replicaInfos().containsKey(replica)) {
-            only = onlyDirectory(2);
-        }
+        var only =
+                await("the replica's files")
+                        .until(() -> onlyDirectory(2), it -> it.replicaInfos().containsKey(replica));
 
         assertThat(only.error()).isNull();
         assertThat(only.totalBytes()).isPresent();

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.testkit.Await.repeatUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.TestNode;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
@@ -18,6 +18,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,8 +38,9 @@ class LeaderChangeTest {
     @TempDir private static Path directory;
 
     @Test
+    @Tag("long")
     void leaderChangeKeepsConsumerPositionAndNamesOnlyLiveNodes() throws Exception {
-        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
+        try (var cluster = TestCluster.ofThree(directory)) {
             var addresses =
                     IntStream.rangeClosed(1, 3)
                             .mapToObj(id -> "127.0.0.1:" + cluster.node(id).port())
@@ -83,7 +85,7 @@ class LeaderChangeTest {
 
     @Test
     void leaderEpochDoesNotDecreaseAcrossRestart() {
-        try (var node = TestNode.start(directory.resolve("one"), Map.of())) {
+        try (var node = TestCluster.singleNode(directory.resolve("one"))) {
             int port = node.node().port();
             try (var client = WeirClient.connect("127.0.0.1:" + port)) {
                 client.admin().createTopic(new NewTopic(IDLE.topic(), 1, 1, Map.of()), false);
@@ -109,10 +111,13 @@ class LeaderChangeTest {
 
     private static List<String> read(KafkaConsumer<String, String> consumer, int count) {
         var read = new ArrayList<String>();
-        long end = System.nanoTime() + 30_000_000_000L;
-        while (read.size() < count && System.nanoTime() < end) {
-            consumer.poll(Duration.ofMillis(200)).forEach(record -> read.add(record.value()));
-        }
+        repeatUntil(
+                count + " records",
+                Duration.ofSeconds(30),
+                () -> read.size() >= count,
+                () ->
+                        consumer.poll(Duration.ofMillis(200))
+                                .forEach(record -> read.add(record.value())));
         return read;
     }
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.weir.api.v1.DescribeGroupRequest;
 import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.kafka.KafkaApi;
 
@@ -60,7 +62,7 @@ class ResponseMemoryLimitsTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        node = TestNode.start(directory, Map.of("in.flight.memory.percent", "1"));
+        node = TestCluster.singleNode(directory, Map.of("in.flight.memory.percent", "1"));
         try (var admin =
                 Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + node.node().port()))) {
             admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 1))).all().get();
@@ -183,9 +185,8 @@ class ResponseMemoryLimitsTest {
             }
             assertThat(rejection).hasMessageContaining("no memory for a response");
 
-            while (catchThrowable(() -> reader.describeGroup(request)) != null) {
-                assertThat(Thread.interrupted()).as("timed out").isFalse();
-            }
+            await("memory for a response")
+                    .until(() -> catchThrowable(() -> reader.describeGroup(request)) == null);
             idle.getFirst()
                     .notifyWhenStateChanged(
                             ConnectivityState.READY,
@@ -196,8 +197,10 @@ class ResponseMemoryLimitsTest {
         }
     }
 
+    /// The deadline detects a wait for the stalled requests, which the node ends after 15 s at the
+    /// earliest.
     @Test
-    @Timeout(10)
+    @Timeout(15)
     void servesSmallRequestsWhileLargeOnesWaitForMemory() {
         var stalled = new ArrayList<RawKafkaClient>();
         try (var client = new RawKafkaClient(node.node().port())) {

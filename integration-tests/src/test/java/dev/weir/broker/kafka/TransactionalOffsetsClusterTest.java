@@ -13,14 +13,16 @@ import dev.weir.api.v1.FetchedOffset;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.TransactRequest;
 import dev.weir.api.v1.TransactionServiceGrpc;
-import dev.weir.broker.TestNode;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestTransactionalProducer;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.config.HostPort;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.testkit.FreePorts;
+import dev.weir.testkit.TcpProxy;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.CommitFailedException;
@@ -78,16 +80,16 @@ class TransactionalOffsetsClusterTest {
     private static final int TIMEOUT_MS = 60_000;
 
     @TempDir private static Path directory;
-    private static ThreeNodeCluster cluster;
-    private static PortForwarder port;
+    private static TestCluster cluster;
+    private static TcpProxy port;
     private static String bootstrap;
     private static Admin admin;
 
     @BeforeAll
     static void start() throws IOException {
-        bootstrap = "127.0.0.1:" + TestNode.freePort();
-        cluster = ThreeNodeCluster.start(directory, Map.of("kafka.advertised.address", bootstrap));
-        port = PortForwarder.open(bootstrap, cluster.node(GATEWAY).port());
+        bootstrap = "127.0.0.1:" + FreePorts.next();
+        cluster = TestCluster.ofThree(directory, Map.of("kafka.advertised.address", bootstrap));
+        port = TcpProxy.between(HostPort.parse(bootstrap).port(), cluster.node(GATEWAY).port());
         cluster.createTopic(TOPIC, 2);
         cluster.createTopic("output", 1);
         cluster.awaitMetadataSync();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metrics;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,12 +9,14 @@ import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.GeneratedDocChecker;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.disk.RealDisk;
+import dev.weir.testkit.FreePorts;
 
 import io.grpc.StatusRuntimeException;
 
@@ -31,7 +34,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeSet;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -46,8 +48,8 @@ class MetricsDocTest {
 
     @Test
     void nodeExportsExactlyTheListedMetrics(@TempDir Path directory) throws Exception {
-        var address = "127.0.0.1:" + TestNode.freePort();
-        try (var node = TestNode.start(directory, Map.of("metrics.address", address));
+        var address = "127.0.0.1:" + FreePorts.next();
+        try (var node = TestCluster.singleNode(directory, Map.of("metrics.address", address));
                 var http = HttpClient.newHttpClient()) {
             causeRequestError(node);
 
@@ -81,8 +83,8 @@ class MetricsDocTest {
 
     @Test
     void clockJumpSetsUnreliableClockMetric(@TempDir Path directory) throws Exception {
-        var address = "127.0.0.1:" + TestNode.freePort();
-        try (var node = TestNode.start(directory, Map.of("metrics.address", address));
+        var address = "127.0.0.1:" + FreePorts.next();
+        try (var node = TestCluster.singleNode(directory, Map.of("metrics.address", address));
                 var http = HttpClient.newHttpClient()) {
             assertThat(get(http, address, "/metrics").body())
                     .contains("\nweir_node_clock_unreliable 0");
@@ -104,17 +106,14 @@ class MetricsDocTest {
         }
     }
 
-    /// Returns the first scrape that has `metric`, or the last one after 60 seconds.
+    /// Returns the first scrape that has `metric`.
     private static String awaitMetric(HttpClient http, String address, NodeMetric metric)
             throws Exception {
-        long endNs = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-        var text = get(http, address, "/metrics").body();
-        while (!text.contains("\n" + metric.prometheusName() + "{")
-                && System.nanoTime() - endNs < 0) {
-            LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
-            text = get(http, address, "/metrics").body();
-        }
-        return text;
+        return await("the metric " + metric.prometheusName())
+                .pollInterval(Duration.ofMillis(100))
+                .until(
+                        () -> get(http, address, "/metrics").body(),
+                        text -> text.contains("\n" + metric.prometheusName() + "{"));
     }
 
     private static void causeRequestError(TestNode node) {

@@ -21,6 +21,7 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicListing;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.Await;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
@@ -223,7 +224,7 @@ class AclEnforcementTest {
             created.all().get();
             assertThatThrownBy(() -> created.config("made-1").get())
                     .hasCauseInstanceOf(TopicAuthorizationException.class);
-            cluster.awaitMetadataSync();
+            cluster.nodes.awaitMetadataSync();
 
             var options = new DescribeTopicsOptions().includeAuthorizedOperations(true);
             assertThat(
@@ -345,7 +346,7 @@ class AclEnforcementTest {
         var start = request.getStartBuilder().setGroup("stub");
         start.getSubscriptionBuilder().addTopics("stub");
         start.getStartBuilder().setEarliest(true);
-        var channel = cluster.channel(cluster.profile("stub"), 2);
+        var channel = cluster.nodes.member(2).connect(cluster.profile("stub"));
 
         try {
             var call = GroupServiceGrpc.newBlockingV2Stub(channel).consume();
@@ -458,11 +459,7 @@ class AclEnforcementTest {
         return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
     }
 
-    /// Repeats a condition that itself waits briefly.
     private static void await(BooleanSupplier condition) {
-        long endNs = System.nanoTime() + Duration.ofSeconds(30).toNanos();
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime() - endNs).withFailMessage("timed out").isNegative();
-        }
+        Await.await().atMost(Duration.ofSeconds(30)).until(condition::getAsBoolean);
     }
 }

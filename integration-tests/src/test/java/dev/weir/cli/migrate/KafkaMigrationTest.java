@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.migrate;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.config.HostPort;
 import dev.weir.cli.copy.CopiedBatches;
@@ -56,8 +58,8 @@ class KafkaMigrationTest {
 
     @BeforeAll
     static void start() {
-        sourceNode = TestNode.start(sourceDirectory, Map.of());
-        targetNode = TestNode.start(targetDirectory, Map.of());
+        sourceNode = TestCluster.singleNode(sourceDirectory);
+        targetNode = TestCluster.singleNode(targetDirectory);
         sourceClient = WeirClient.connect(address(sourceNode));
         targetClient = WeirClient.connect(address(targetNode));
     }
@@ -329,12 +331,12 @@ class KafkaMigrationTest {
     }
 
     private static void awaitQuiet(KafkaMigration migration) {
-        while (!migration.isQuiet()) {
-            assertThat(Thread.currentThread().isInterrupted())
-                    .as("%s, lag %d", migration.blocker(), migration.lag())
-                    .isFalse();
-            Thread.onSpinWait();
-        }
+        await("the migration is quiet")
+                .untilAsserted(
+                        () ->
+                                assertThat(migration.isQuiet())
+                                        .as("%s, lag %d", migration.blocker(), migration.lag())
+                                        .isTrue());
     }
 
     @Test

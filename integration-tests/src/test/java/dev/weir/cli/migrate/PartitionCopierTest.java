@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.migrate;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.TopicPartition;
@@ -12,9 +14,7 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -24,20 +24,21 @@ import java.util.Map;
 @Timeout(60)
 class PartitionCopierTest {
 
-    private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+    private static final TopicPartition COPIED = new TopicPartition("copied", 0);
+
+    @SharedCluster private static TestNode node;
 
     @Test
-    void waitsForRecordsBehindOpenTransaction(@TempDir Path directory) throws Exception {
+    void waitsForRecordsBehindOpenTransaction() throws Exception {
         // The high watermark is 100, but an open transaction hides all records from a
         // read_committed consumer.
         var held =
                 StubKafkaBroker.with(
                         new PartitionData().setHighWatermark(100).setLastStableOffset(0));
-        try (var node = TestNode.start(directory, Map.of());
-                var weir = WeirClient.connect("127.0.0.1:" + node.node().port());
-                var broker = new StubKafkaBroker("orders", held)) {
-            weir.admin().createTopic(new NewTopic("orders", 1, 1, Map.of()), false);
-            var progress = new PartitionCopyProgress(ORDERS);
+        try (var weir = WeirClient.connect("127.0.0.1:" + node.node().port());
+                var broker = new StubKafkaBroker("copied", held)) {
+            weir.admin().createTopic(new NewTopic("copied", 1, 1, Map.of()), false);
+            var progress = new PartitionCopyProgress(COPIED);
             var source =
                     new SourceClusterClient(
                             SourceClientConfig.read(List.of(broker.address()), null),
@@ -45,9 +46,7 @@ class PartitionCopierTest {
             var copier = new PartitionCopier(weir, source, List.of(progress));
             var thread = Thread.ofPlatform().start(copier);
 
-            while (progress.blocker() == null && copier.failure() == null) {
-                Thread.onSpinWait();
-            }
+            await("a blocker").until(() -> progress.blocker() != null || copier.failure() != null);
             copier.stop();
             thread.join();
 
@@ -62,18 +61,18 @@ class PartitionCopierTest {
     void retriesThrottledFetch() {
         var throttled = new FetchResponseData().setThrottleTimeMs(10);
         var data = new PartitionData().setHighWatermark(7);
-        try (var broker = new StubKafkaBroker("orders", throttled, StubKafkaBroker.with(data));
+        try (var broker = new StubKafkaBroker("copied", throttled, StubKafkaBroker.with(data));
                 var source =
                         new SourceClusterClient(
                                 SourceClientConfig.read(List.of(broker.address()), null),
                                 Duration.ZERO)) {
-            assertThat(source.fetch(ORDERS, 0, 0).highWatermark()).isEqualTo(7);
+            assertThat(source.fetch(COPIED, 0, 0).highWatermark()).isEqualTo(7);
         }
     }
 
     @Test
     void inheritsRetentionThatKafkaReportsAsDefault() {
-        try (var broker = new StubKafkaBroker("orders");
+        try (var broker = new StubKafkaBroker("copied");
                 var source =
                         new SourceClusterClient(
                                 SourceClientConfig.read(List.of(broker.address()), null),

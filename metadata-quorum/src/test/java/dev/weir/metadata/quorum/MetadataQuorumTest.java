@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.codec.MetadataBatchCodec;
@@ -118,7 +119,7 @@ class MetadataQuorumTest {
             first.committed(QuorumTestNode.createTopicCommand("t" + i, 40));
             images.add(first.quorum().image());
         }
-        QuorumAwait.until("purged", () -> !logFiles(directory).contains("log_0-"));
+        await("purged").until(() -> !logFiles(directory).contains("log_0-"));
         var killed = kill(first);
 
         var second = start(QuorumConfigFixtures.with(tuning, QuorumTestNode.config(killed)));
@@ -166,7 +167,7 @@ class MetadataQuorumTest {
                         List.of(new FeatureLevelSet("stale", 1)));
 
         var outcome =
-                QuorumAwait.get(node.quorum().log().propose(MetadataBatchCodec.encode(stale)));
+                QuorumTestNode.get(node.quorum().log().propose(MetadataBatchCodec.encode(stale)));
 
         assertThat(outcome).isInstanceOf(ProposalOutcome.Skipped.class);
         assertThat(node.quorum().image().features()).doesNotContainKey("stale");
@@ -184,7 +185,7 @@ class MetadataQuorumTest {
 
         node.stopHeartbeats();
 
-        QuorumAwait.until("fenced", () -> isFenced(node));
+        await("fenced").until(() -> isFenced(node));
     }
 
     @Test
@@ -194,7 +195,7 @@ class MetadataQuorumTest {
         node.stopHeartbeats();
         node.session().close();
 
-        QuorumAwait.until("fenced", () -> isFenced(node));
+        await("fenced").until(() -> isFenced(node));
     }
 
     @Test
@@ -203,11 +204,11 @@ class MetadataQuorumTest {
         var activation = node.quorum().image().activation().activationId();
 
         node.quorum().stepDown();
-        QuorumAwait.until(
-                "the controller is active again",
-                () ->
-                        node.quorum().image().activation().activationId() > activation
-                                && node.quorum().status().isActiveController());
+        await("the controller is active again")
+                .until(
+                        () ->
+                                node.quorum().image().activation().activationId() > activation
+                                        && node.quorum().status().isActiveController());
 
         node.createTopic("orders");
         assertThat(isFenced(node)).isFalse();
@@ -229,11 +230,11 @@ class MetadataQuorumTest {
 
         node.close();
 
-        stages.forEach(stage -> outcomes.add(QuorumAwait.get(stage)));
+        stages.forEach(stage -> outcomes.add(QuorumTestNode.get(stage)));
         var created = outcomes.stream().filter(CommandOutcome.Committed.class::isInstance).count();
         assertThat(node.topics()).hasSizeGreaterThanOrEqualTo((int) created);
         assertThat(
-                        QuorumAwait.get(
+                        QuorumTestNode.get(
                                 node.quorum()
                                         .gateway()
                                         .submit(

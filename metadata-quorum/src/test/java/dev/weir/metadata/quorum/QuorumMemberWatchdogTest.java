@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.identity.MetadataDirectory;
@@ -43,7 +44,7 @@ class QuorumMemberWatchdogTest {
                         listener,
                         QuorumConfigFixtures.gate(held, halts),
                         halts);
-        QuorumAwait.until("leader", listener::isReady);
+        await("leader").until(listener::isReady);
     }
 
     @AfterEach
@@ -59,7 +60,7 @@ class QuorumMemberWatchdogTest {
 
             usable.set(WATERMARK - 1);
 
-            QuorumAwait.until("halted", () -> !halts.reasons().isEmpty());
+            await("halted").until(() -> !halts.reasons().isEmpty());
             assertThat(monitor).isNotNull();
         }
         assertThat(halts.reasons().getFirst()).contains("nearly full");
@@ -71,11 +72,11 @@ class QuorumMemberWatchdogTest {
         try (var monitor = QuorumMemberWatchdog.start(log, reserve, NEVER_MS, halts)) {
             log.propose(RecordingLogListener.bytes("boom"));
 
-            QuorumAwait.until(
-                    "the monitor halts the node",
-                    () ->
-                            halts.reasons().stream()
-                                    .anyMatch(r -> r.contains("stopped unexpectedly")));
+            await("the monitor halts the node")
+                    .until(
+                            () ->
+                                    halts.reasons().stream()
+                                            .anyMatch(r -> r.contains("stopped unexpectedly")));
             assertThat(monitor).isNotNull();
         }
     }
@@ -85,7 +86,7 @@ class QuorumMemberWatchdogTest {
         log.propose(RecordingLogListener.bytes("a"));
 
         try (var monitor = QuorumMemberWatchdog.start(log, reserve, 50, halts)) {
-            QuorumAwait.until("snapshotted", () -> listener.events().contains("snapshot"));
+            await("snapshotted").until(() -> listener.events().contains("snapshot"));
             assertThat(monitor).isNotNull();
         }
         assertThat(halts.reasons()).isEmpty();

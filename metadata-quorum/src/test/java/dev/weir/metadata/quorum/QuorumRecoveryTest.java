@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -64,13 +65,13 @@ class QuorumRecoveryTest {
         cluster.stop(1);
         for (int nodeId : List.of(1, 3, 4)) {
             var removal = new RemoveVoter(nodeId, cluster.voter(nodeId).directoryId());
-            QuorumAwait.until(
-                    "node " + nodeId + " is removed",
-                    () -> {
-                        cluster.leader().submit(removal);
-                        return cluster.leader().quorum().status().voters().stream()
-                                .noneMatch(voter -> voter.nodeId() == nodeId);
-                    });
+            await("node " + nodeId + " is removed")
+                    .until(
+                            () -> {
+                                cluster.leader().submit(removal);
+                                return cluster.leader().quorum().status().voters().stream()
+                                        .noneMatch(voter -> voter.nodeId() == nodeId);
+                            });
         }
         cluster.alter("2");
         List.of(3, 4).forEach(cluster::stop);
@@ -102,9 +103,8 @@ class QuorumRecoveryTest {
         commitOnAll("2");
         List.of(5, 4, 3).forEach(cluster::stop);
         var survivor = cluster.running().get(2).quorum();
-        QuorumAwait.until(
-                "node 2 is not the leader",
-                () -> survivor.status().role() != QuorumStatus.Role.LEADER);
+        await("node 2 is not the leader")
+                .until(() -> survivor.status().role() != QuorumStatus.Role.LEADER);
 
         assertThatThrownBy(() -> recover(1)).hasMessageContaining("node 2 has newer metadata");
 
@@ -205,7 +205,7 @@ class QuorumRecoveryTest {
     private void awaitSuperseded(int... nodeIds) {
         for (int nodeId : nodeIds) {
             var node = cluster.running().get(nodeId);
-            QuorumAwait.until("node " + nodeId + " halts", () -> !node.halts().isEmpty());
+            await("node " + nodeId + " halts").until(() -> !node.halts().isEmpty());
             assertThat(node.halts())
                     .singleElement()
                     .asString()
@@ -221,11 +221,11 @@ class QuorumRecoveryTest {
 
     private void commitOnAll(String value) {
         cluster.alter(value);
-        QuorumAwait.until(
-                "all voters have applied the change",
-                () ->
-                        cluster.running().values().stream()
-                                .allMatch(node -> VoterCluster.hasApplied(node, value)));
+        await("all voters have applied the change")
+                .until(
+                        () ->
+                                cluster.running().values().stream()
+                                        .allMatch(node -> VoterCluster.hasApplied(node, value)));
     }
 
     private Plan recover(int nodeId) {

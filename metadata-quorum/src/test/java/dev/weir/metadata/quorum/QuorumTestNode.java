@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import static dev.weir.testkit.Await.await;
+
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.BrokerSession;
@@ -10,6 +12,7 @@ import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.Heartbeat;
 import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.testkit.Await;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,6 +21,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -49,7 +53,7 @@ final class QuorumTestNode implements AutoCloseable {
     /// Starts a node and waits until its controller is active.
     static QuorumTestNode start(QuorumConfig config) {
         var node = startWithoutController(config);
-        QuorumAwait.until("active", () -> node.quorum.status().isActiveController());
+        await("active").until(() -> node.quorum.status().isActiveController());
         return node;
     }
 
@@ -95,12 +99,12 @@ final class QuorumTestNode implements AutoCloseable {
                 0,
                 100,
                 TimeUnit.MILLISECONDS);
-        QuorumAwait.get(quorum.imageAtLeast(registered.metadataOffset()));
-        QuorumAwait.until(
-                "unfenced",
-                () ->
-                        quorum.image().brokers().broker(nodeId).stream()
-                                .anyMatch(broker -> !broker.isFenced()));
+        get(quorum.imageAtLeast(registered.metadataOffset()));
+        await("unfenced")
+                .until(
+                        () ->
+                                quorum.image().brokers().broker(nodeId).stream()
+                                        .anyMatch(broker -> !broker.isFenced()));
         return this;
     }
 
@@ -131,7 +135,7 @@ final class QuorumTestNode implements AutoCloseable {
     }
 
     CommandOutcome submit(ControllerCommand command) {
-        return QuorumAwait.get(quorum.gateway().submit(command, TIMEOUT));
+        return get(quorum.gateway().submit(command, TIMEOUT));
     }
 
     Committed committed(ControllerCommand command) {
@@ -152,5 +156,14 @@ final class QuorumTestNode implements AutoCloseable {
     public void close() {
         heartbeats.shutdownNow();
         quorum.close();
+    }
+
+    /// Waits for a result, and fails the test if there is none.
+    static <T> T get(CompletionStage<T> stage) {
+        try {
+            return stage.toCompletableFuture().get(Await.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        } catch (Exception e) {
+            throw new AssertionError(e);
+        }
     }
 }

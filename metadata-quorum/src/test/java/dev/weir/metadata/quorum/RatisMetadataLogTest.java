@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -103,7 +104,7 @@ class RatisMetadataLogTest {
         // Ratis purges whole segments, which are 1 MiB here.
         var large = "l".repeat(100 * 1024);
         IntStream.range(0, 60).forEach(i -> proposeAll(log, large));
-        QuorumAwait.until("purged", () -> !segmentFiles(directory).contains("log_0-"));
+        await("purged").until(() -> !segmentFiles(directory).contains("log_0-"));
         var copy = copyWhileRunning();
 
         var second = new RecordingLogListener();
@@ -135,7 +136,7 @@ class RatisMetadataLogTest {
 
         log.propose(RecordingLogListener.bytes("boom"));
 
-        QuorumAwait.until("halted", () -> !halts.reasons().isEmpty());
+        await("halted").until(() -> !halts.reasons().isEmpty());
         assertThat(halts.reasons().getFirst()).contains("cannot apply metadata at offset");
     }
 
@@ -143,11 +144,11 @@ class RatisMetadataLogTest {
     void stopsRatisPauseMonitorThread() {
         startLeader(config(directory), new RecordingLogListener());
 
-        QuorumAwait.until(
-                "the pause monitor thread has stopped",
-                () ->
-                        Thread.getAllStackTraces().keySet().stream()
-                                .noneMatch(one -> one.getName().startsWith("JvmPauseMonitor")));
+        await("the pause monitor thread has stopped")
+                .until(
+                        () ->
+                                Thread.getAllStackTraces().keySet().stream()
+                                        .noneMatch(one -> one.getName().startsWith("JvmPauseMonitor")));
     }
 
     @Test
@@ -230,7 +231,7 @@ class RatisMetadataLogTest {
 
     private RatisMetadataLog startLeader(QuorumConfig config, RecordingLogListener listener) {
         var log = start(config, listener);
-        QuorumAwait.until("leader", listener::isReady);
+        await("leader").until(listener::isReady);
         return log;
     }
 
@@ -239,7 +240,7 @@ class RatisMetadataLogTest {
         for (var text : texts) {
             stages.add(log.propose(RecordingLogListener.bytes(text)));
         }
-        return stages.stream().map(QuorumAwait::get).toList();
+        return stages.stream().map(QuorumTestNode::get).toList();
     }
 
     /// Returns a copy of the directory as a killed process would leave it, without a clean close or

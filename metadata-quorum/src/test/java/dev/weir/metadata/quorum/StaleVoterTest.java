@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.quorum.peer.VoterIntegrityFile;
+import dev.weir.testkit.FreePorts;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 
@@ -51,20 +53,20 @@ class StaleVoterTest {
 
         var stale = cluster.start(1).quorum();
         var behind = cluster.start(3).quorum();
-        QuorumAwait.until("the stale disk is detected", stale::isStale);
+        await("the stale disk is detected").until(stale::isStale);
         assertThat(stale.admissionBlocker().orElseThrow()).contains("stale", "node 2");
         assertThat(behind.leaderHint()).isEmpty();
 
         // The voter is still marked stale after a restart.
         var file = new VoterIntegrityFile(cluster.directory(1));
-        QuorumAwait.until("the stale flag is persisted", () -> file.read().isStale());
+        await("the stale flag is persisted").until(() -> file.read().isStale());
         cluster.stop(1);
         var restarted = cluster.start(1).quorum();
         assertThat(restarted.isStale()).isTrue();
 
         cluster.start(2);
         awaitEverywhere("2");
-        QuorumAwait.until("the stale voter has recovered", () -> !restarted.isStale());
+        await("the stale voter has recovered").until(() -> !restarted.isStale());
         cluster.stop(2);
         cluster.alter("3");
         awaitEverywhere("3");
@@ -89,7 +91,7 @@ class StaleVoterTest {
         var restored = cluster.start(follower).quorum();
 
         awaitEverywhere("2");
-        QuorumAwait.until("the stale voter has recovered", () -> !restored.isStale());
+        await("the stale voter has recovered").until(() -> !restored.isStale());
     }
 
     @Test
@@ -120,16 +122,15 @@ class StaleVoterTest {
         var original = cluster.config(nodeId);
         var elsewhere =
                 QuorumConfigFixtures.singleVoter(
-                        backUp(nodeId), nodeId, VoterCluster.freePort(), new SimpleMeterRegistry());
+                        backUp(nodeId), nodeId, FreePorts.next(), new SimpleMeterRegistry());
 
         try (var clone =
                 QuorumTestNode.startWithoutController(
                         QuorumConfigFixtures.with(
                                 TUNING, QuorumConfigFixtures.with(original.voters(), elsewhere)))) {
             long term = clone.quorum().status().term();
-            QuorumAwait.until(
-                    "the clone has contacted the other voters",
-                    () -> clone.quorum().admissionBlocker().isPresent());
+            await("the clone has contacted the other voters")
+                    .until(() -> clone.quorum().admissionBlocker().isPresent());
             cluster.stop(nodeId);
             cluster.alter("2");
             cluster.start(nodeId);
@@ -161,14 +162,13 @@ class StaleVoterTest {
         }
 
         var diverged = cluster.start(2);
-        QuorumAwait.until(
-                "node 2 has diverged from both other voters",
-                () -> diverged.quorum().divergences().size() == 2);
+        await("node 2 has diverged from both other voters")
+                .until(() -> diverged.quorum().divergences().size() == 2);
         var file = new VoterIntegrityFile(cluster.directory(1));
-        QuorumAwait.until(
-                "node 1 has persisted the divergence", () -> !file.read().divergences().isEmpty());
-        QuorumAwait.until(
-                "node 2 has applied its own history", () -> VoterCluster.hasApplied(diverged, "2"));
+        await("node 1 has persisted the divergence")
+                .until(() -> !file.read().divergences().isEmpty());
+        await("node 2 has applied its own history")
+                .until(() -> VoterCluster.hasApplied(diverged, "2"));
 
         cluster.stop(2);
         cluster.stop(1);
@@ -177,11 +177,11 @@ class StaleVoterTest {
         MetadataQuorum.discardLog(cluster.directory(2), 2, "discarded-1", () -> {});
         cluster.start(2);
         awaitEverywhere("400");
-        QuorumAwait.until(
-                "no voter reports a divergence",
-                () ->
-                        cluster.running().values().stream()
-                                .allMatch(node -> node.quorum().divergences().isEmpty()));
+        await("no voter reports a divergence")
+                .until(
+                        () ->
+                                cluster.running().values().stream()
+                                        .allMatch(node -> node.quorum().divergences().isEmpty()));
     }
 
     @Test
@@ -195,9 +195,8 @@ class StaleVoterTest {
 
         for (var node : cluster.running().values()) {
             var quorum = node.quorum();
-            QuorumAwait.until(
-                    "the voter reports the cause",
-                    () -> quorum.admissionBlocker().orElse("").contains("no voter has a"));
+            await("the voter reports the cause")
+                    .until(() -> quorum.admissionBlocker().orElse("").contains("no voter has a"));
             assertThat(quorum.isStale()).isTrue();
             assertThat(quorum.status().term()).isZero();
         }
@@ -219,16 +218,15 @@ class StaleVoterTest {
         MetadataQuorum.format(directory, original.identity().clusterId(), nodeId);
         var alone =
                 QuorumConfigFixtures.singleVoter(
-                        directory, nodeId, VoterCluster.freePort(), new SimpleMeterRegistry());
+                        directory, nodeId, FreePorts.next(), new SimpleMeterRegistry());
         assertThat(original.duplicateHost()).isEmpty();
 
         try (var duplicate =
                 QuorumTestNode.startWithoutController(
                         QuorumConfigFixtures.with(cluster.config(nodeId).voters(), alone))) {
             var quorum = duplicate.quorum();
-            QuorumAwait.until(
-                    "the duplicate has detected the original",
-                    () -> quorum.duplicateBlocker().isPresent());
+            await("the duplicate has detected the original")
+                    .until(() -> quorum.duplicateBlocker().isPresent());
             assertThat(quorum.admissionBlocker().orElseThrow())
                     .contains(
                             "node.id=" + nodeId + " is in use",
@@ -237,9 +235,8 @@ class StaleVoterTest {
             assertThat(original.isStale()).isFalse();
 
             cluster.stop(nodeId);
-            QuorumAwait.until(
-                    "the duplicate counts as a replacement",
-                    () -> quorum.duplicateBlocker().isEmpty());
+            await("the duplicate counts as a replacement")
+                    .until(() -> quorum.duplicateBlocker().isEmpty());
         }
     }
 
@@ -250,13 +247,13 @@ class StaleVoterTest {
         var name = cluster.start(nodeId).quorum().identity().peerId();
         for (int other : cluster.running().keySet()) {
             var file = new VoterIntegrityFile(cluster.directory(other));
-            QuorumAwait.until(
-                    "node " + other + " has persisted the new start",
-                    () ->
-                            other == nodeId
-                                    || Optional.ofNullable(file.read().peerStarts().get(name))
-                                            .filter(start -> !known.contains(start))
-                                            .isPresent());
+            await("node " + other + " has persisted the new start")
+                    .until(
+                            () ->
+                                    other == nodeId
+                                            || Optional.ofNullable(file.read().peerStarts().get(name))
+                                                    .filter(start -> !known.contains(start))
+                                                    .isPresent());
         }
         return backup;
     }
@@ -279,10 +276,10 @@ class StaleVoterTest {
     }
 
     private void awaitEverywhere(String value) {
-        QuorumAwait.until(
-                "every running voter has change " + value,
-                () ->
-                        cluster.running().values().stream()
-                                .allMatch(node -> VoterCluster.hasApplied(node, value)));
+        await("every running voter has change " + value)
+                .until(
+                        () ->
+                                cluster.running().values().stream()
+                                        .allMatch(node -> VoterCluster.hasApplied(node, value)));
     }
 }

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.history.ImageLookupResult;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,11 +39,11 @@ class ThreeVotersTest {
     void failsOverAndCatchesUpOldLeaderBySnapshot() {
         var first = cluster.leader();
         cluster.alter("1");
-        QuorumAwait.until(
-                "everywhere",
-                () ->
-                        cluster.running().values().stream()
-                                .allMatch(n -> VoterCluster.hasApplied(n, "1")));
+        await("everywhere")
+                .until(
+                        () ->
+                                cluster.running().values().stream()
+                                        .allMatch(n -> VoterCluster.hasApplied(n, "1")));
         assertThat(first.quorum().status().voters()).hasSize(VOTERS);
 
         var firstId = first.quorum().identity().nodeId();
@@ -52,7 +54,7 @@ class ThreeVotersTest {
         }
         var behind = cluster.start(firstId);
 
-        QuorumAwait.until("caught up", () -> VoterCluster.hasApplied(behind, "150"));
+        await("caught up").until(() -> VoterCluster.hasApplied(behind, "150"));
         assertThat(behind.quorum().image()).isEqualTo(second.quorum().image());
         assertThat(behind.quorum().history().earliestOffset()).isPositive();
         var newest = behind.quorum().image();
@@ -61,6 +63,7 @@ class ThreeVotersTest {
     }
 
     @Test
+    @Tag("long")
     void recoversInAnyVoterStartOrder() {
         cluster.alter("1");
         for (var order : new int[][] {{3, 1, 2}, {2, 3, 1}}) {
@@ -73,11 +76,11 @@ class ThreeVotersTest {
             cluster.alter(Integer.toString(order[0]));
         }
 
-        QuorumAwait.until(
-                "everywhere",
-                () ->
-                        cluster.running().values().stream()
-                                .allMatch(n -> VoterCluster.hasApplied(n, "2")));
+        await("everywhere")
+                .until(
+                        () ->
+                                cluster.running().values().stream()
+                                        .allMatch(n -> VoterCluster.hasApplied(n, "2")));
     }
 
     @Test
@@ -85,7 +88,7 @@ class ThreeVotersTest {
         var first = cluster.leader();
 
         // The transfer returns false if no other voter took over in time, so retry it.
-        QuorumAwait.until("another voter takes over", first.quorum()::transferLeadership);
+        await("another voter takes over").until(first.quorum()::transferLeadership);
 
         assertThat(cluster.leader()).isNotSameAs(first);
         cluster.alter("1");

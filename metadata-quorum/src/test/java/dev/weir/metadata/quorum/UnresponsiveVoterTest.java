@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
@@ -112,9 +113,8 @@ class UnresponsiveVoterTest {
 
         handOverTo(faulty);
 
-        QuorumAwait.until(
-                "the voter with the longer log is the leader",
-                () -> status(healthy).role() == QuorumStatus.Role.LEADER);
+        await("the voter with the longer log is the leader")
+                .until(() -> status(healthy).role() == QuorumStatus.Role.LEADER);
     }
 
     private static QuorumConfig.Tuning tuning(int electionTimeoutMs) {
@@ -122,9 +122,8 @@ class UnresponsiveVoterTest {
     }
 
     private void awaitApplied(int nodeId, String value) {
-        QuorumAwait.until(
-                "node " + nodeId + " has applied " + value,
-                () -> VoterCluster.hasApplied(node(nodeId), value));
+        await("node " + nodeId + " has applied " + value)
+                .until(() -> VoterCluster.hasApplied(node(nodeId), value));
     }
 
     /// Makes the faulty voter hang on the current leader's entries, but not on its heartbeats.
@@ -157,7 +156,7 @@ class UnresponsiveVoterTest {
 
     private static void awaitMore(AtomicInteger requests, int count) {
         int target = requests.get() + count;
-        QuorumAwait.until("the leader has sent requests", () -> requests.get() >= target);
+        await("the leader has sent requests").until(() -> requests.get() >= target);
     }
 
     /// Returns the CPU time of the leader's thread that replicates to a follower.

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.testkit.FreePorts;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 
@@ -81,7 +84,7 @@ class VoterAddressChangeTest {
         int nodeId = cluster.leader().quorum().identity().nodeId() % 3 + 1;
         var copy = directory.resolve("copy");
         LiveDirectoryCopier.copy(cluster.directory(nodeId), copy);
-        int port = VoterCluster.freePort();
+        int port = FreePorts.next();
         var listed =
                 cluster.config(nodeId).voters().stream()
                         .map(
@@ -99,9 +102,8 @@ class VoterAddressChangeTest {
 
         try (var clone =
                 QuorumTestNode.startWithoutController(QuorumConfigFixtures.with(listed, config))) {
-            QuorumAwait.until(
-                    "the copy has announced itself",
-                    () -> clone.quorum().admissionBlocker().isPresent());
+            await("the copy has announced itself")
+                    .until(() -> clone.quorum().admissionBlocker().isPresent());
             // The leader examines all announcements together, so it has then examined the copy's.
             int other = 6 - nodeId - cluster.leader().quorum().identity().nodeId();
             cluster.stop(other);
@@ -115,25 +117,25 @@ class VoterAddressChangeTest {
 
     private void commitOnAll(String value) {
         cluster.alter(value);
-        QuorumAwait.until(
-                "all voters have applied the change",
-                () ->
-                        cluster.running().values().stream()
-                                .allMatch(node -> VoterCluster.hasApplied(node, value)));
+        await("all voters have applied the change")
+                .until(
+                        () ->
+                                cluster.running().values().stream()
+                                        .allMatch(node -> VoterCluster.hasApplied(node, value)));
     }
 
     private void awaitRecordedAddresses() {
-        QuorumAwait.until(
-                "every voter has recorded the current addresses",
-                () ->
-                        cluster.running().values().stream()
-                                .flatMap(node -> node.quorum().status().voters().stream())
-                                .allMatch(
-                                        voter ->
-                                                voter.address()
-                                                        .equals(
-                                                                cluster.voter(voter.nodeId())
-                                                                        .endpoint()
-                                                                        .toString())));
+        await("every voter has recorded the current addresses")
+                .until(
+                        () ->
+                                cluster.running().values().stream()
+                                        .flatMap(node -> node.quorum().status().voters().stream())
+                                        .allMatch(
+                                                voter ->
+                                                        voter.address()
+                                                                .equals(
+                                                                        cluster.voter(voter.nodeId())
+                                                                                .endpoint()
+                                                                                .toString())));
     }
 }

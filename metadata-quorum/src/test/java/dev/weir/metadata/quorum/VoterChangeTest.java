@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.common.Endpoint;
@@ -12,6 +13,7 @@ import dev.weir.metadata.controller.core.ControllerCommand.RemoveVoter;
 import dev.weir.metadata.controller.core.ControllerCommand.ReplaceVoters;
 import dev.weir.metadata.controller.core.ControllerCommand.VoterCommand;
 import dev.weir.metadata.record.QuorumVoter;
+import dev.weir.testkit.FreePorts;
 
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
@@ -54,6 +56,7 @@ class VoterChangeTest {
     }
 
     @Test
+    @Tag("long")
     void replacesAVoterWhoseDiskIsLost() throws IOException {
         cluster.startAll(3);
         for (var i = 1; i <= 60; i++) {
@@ -72,8 +75,8 @@ class VoterChangeTest {
         assertThat(waiting.quorum().isVoter()).isFalse();
         assertThat(change(new AddVoter(replacement))).contains(replacement).hasSize(3);
 
-        QuorumAwait.until("caught up", () -> VoterCluster.hasApplied(waiting, "60"));
-        QuorumAwait.until("the replacement is a voter", waiting.quorum()::isVoter);
+        await("caught up").until(() -> VoterCluster.hasApplied(waiting, "60"));
+        await("the replacement is a voter").until(waiting.quorum()::isVoter);
         cluster.stop(1);
         cluster.alter("61");
         cluster.stop(3);
@@ -114,20 +117,19 @@ class VoterChangeTest {
                 () -> diskResponds.completeOnTimeout(true, 1, TimeUnit.SECONDS));
         try {
             var slow = cluster.start(3);
-            QuorumAwait.until(
-                    "the follower has a leader", () -> slow.quorum().leaderHint().isPresent());
+            await("the follower has a leader").until(() -> slow.quorum().leaderHint().isPresent());
             var changes = new AtomicInteger();
-            QuorumAwait.until(
-                    "the follower is sent a snapshot",
-                    () -> {
-                        cluster.alter(Integer.toString(changes.incrementAndGet()));
-                        return diskResponds.isDone();
-                    });
+            await("the follower is sent a snapshot")
+                    .until(
+                            () -> {
+                                cluster.alter(Integer.toString(changes.incrementAndGet()));
+                                return diskResponds.isDone();
+                            });
 
             cluster.stop(1);
             cluster.alter("999999");
 
-            QuorumAwait.until("caught up", () -> VoterCluster.hasApplied(slow, "999999"));
+            await("caught up").until(() -> VoterCluster.hasApplied(slow, "999999"));
         } finally {
             diskResponds.complete(true);
         }
@@ -170,17 +172,17 @@ class VoterChangeTest {
 
         // On a busy machine the followers may respond too late for the first attempts.
         var outcome = new AtomicReference<CommandOutcome>();
-        QuorumAwait.until(
-                "the followers respond",
-                () -> {
-                    outcome.set(leader.submit(removal));
-                    return !(outcome.get() instanceof CommandOutcome.Rejected(var rejection, _)
-                            && rejection.code() == Code.QUORUM_AT_RISK);
-                });
+        await("the followers respond")
+                .until(
+                        () -> {
+                            outcome.set(leader.submit(removal));
+                            return !(outcome.get() instanceof CommandOutcome.Rejected(var rejection, _)
+                                    && rejection.code() == Code.QUORUM_AT_RISK);
+                        });
         assertThat(outcome.get()).isInstanceOf(CommandOutcome.NotController.class);
         assertThat(change(removal)).hasSize(2).doesNotContain(voter);
 
-        QuorumAwait.until("halted", () -> !leader.halts().isEmpty());
+        await("halted").until(() -> !leader.halts().isEmpty());
         assertThat(leader.halts().getFirst()).contains("this voter was removed");
         cluster.running().remove(voter.nodeId());
         leader.close();
@@ -188,6 +190,7 @@ class VoterChangeTest {
     }
 
     @Test
+    @Tag("long")
     void rejectsRemovalThatLeavesNoLiveMajority() {
         cluster.startAll(3);
         var leaderId = cluster.leader().quorum().identity().nodeId();
@@ -195,11 +198,11 @@ class VoterChangeTest {
         cluster.stop(followers.getFirst());
         var live = cluster.voter(followers.getLast());
 
-        QuorumAwait.until(
-                "the leader detects the stopped voter",
-                () ->
-                        rejectionCode(new RemoveVoter(live.nodeId(), live.directoryId()))
-                                == Code.QUORUM_AT_RISK);
+        await("the leader detects the stopped voter")
+                .until(
+                        () ->
+                                rejectionCode(new RemoveVoter(live.nodeId(), live.directoryId()))
+                                        == Code.QUORUM_AT_RISK);
         var stopped = cluster.voter(followers.getFirst());
         assertThat(change(new RemoveVoter(stopped.nodeId(), stopped.directoryId()))).hasSize(2);
     }
@@ -244,11 +247,12 @@ class VoterChangeTest {
     }
 
     @Test
+    @Tag("long")
     void rejectsUnreachableVoterAndDuplicateAddress() {
         cluster.startAll(3);
         var unreachable =
                 new QuorumVoter(
-                        4, UUID.randomUUID(), new Endpoint("127.0.0.1", VoterCluster.freePort()));
+                        4, UUID.randomUUID(), new Endpoint("127.0.0.1", FreePorts.next()));
         var atAnothersAddress = new QuorumVoter(4, UUID.randomUUID(), cluster.voter(2).endpoint());
 
         assertThat(rejectionCode(new AddVoter(unreachable))).isEqualTo(Code.VOTER_NOT_READY);
@@ -262,8 +266,7 @@ class VoterChangeTest {
     private List<QuorumVoter> change(VoterCommand command) {
         var changed = new AtomicReference<List<QuorumVoter>>(List.of());
         var wasUnknown = new AtomicBoolean();
-        QuorumAwait.until(
-                "the voters change: " + command, () -> isChanged(command, changed, wasUnknown));
+        await("the voters change: " + command).until(() -> isChanged(command, changed, wasUnknown));
         return changed.get();
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.common.ConfigScope;
@@ -9,30 +10,23 @@ import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ConfigTarget;
 import dev.weir.metadata.record.QuorumVoter;
+import dev.weir.testkit.FreePorts;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /// A quorum of voters in the test's process, each with its own directory and port.
 final class VoterCluster implements AutoCloseable {
-
-    /// The position of the search for free ports. It only advances, because a port that is free now
-    /// may already be assigned to another node.
-    private static final AtomicInteger NEXT_PORT =
-            new AtomicInteger(ThreadLocalRandom.current().nextInt(10_000));
 
     private final Path directory;
     private final QuorumConfig.Tuning tuning;
@@ -62,7 +56,7 @@ final class VoterCluster implements AutoCloseable {
     QuorumVoter format(int nodeId) {
         var identity = MetadataQuorum.format(directory(nodeId), clusterId, nodeId);
         var before = voters.get(nodeId);
-        var port = before == null ? freePort() : before.endpoint().port();
+        var port = before == null ? FreePorts.next() : before.endpoint().port();
         var voter =
                 new QuorumVoter(nodeId, identity.directoryId(), new Endpoint("127.0.0.1", port));
         voters.put(nodeId, voter);
@@ -86,7 +80,7 @@ final class VoterCluster implements AutoCloseable {
                 new QuorumVoter(
                         nodeId,
                         voter(nodeId).directoryId(),
-                        new Endpoint("127.0.0.1", freePort())));
+                        new Endpoint("127.0.0.1", FreePorts.next())));
     }
 
     /// Starts a node whose configured voters have the current addresses of `updated`.
@@ -161,26 +155,27 @@ final class VoterCluster implements AutoCloseable {
     /// Waits for an active controller and returns its node.
     QuorumTestNode leader() {
         var found = new ArrayList<QuorumTestNode>();
-        QuorumAwait.until(
-                "a controller is active",
-                () ->
-                        running.values().stream()
-                                .filter(node -> node.quorum().status().isActiveController())
-                                .findFirst()
-                                .map(found::add)
-                                .isPresent());
+        await("a controller is active")
+                .until(
+                        () ->
+                                running.values().stream()
+                                        .filter(node -> node.quorum().status().isActiveController())
+                                        .findFirst()
+                                        .map(found::add)
+                                        .isPresent());
         return found.getFirst();
     }
 
     /// Submits `command` to the current leader until it is committed or rejected. The command may
     /// be applied twice.
     CommandOutcome decide(ControllerCommand command) {
-        var outcome = leader().submit(command);
-        while (outcome instanceof CommandOutcome.NotController
-                || outcome instanceof CommandOutcome.Unknown) {
-            outcome = leader().submit(command);
-        }
-        return outcome;
+        return await("a decision")
+                .atMost(Duration.ofMinutes(5))
+                .until(
+                        () -> leader().submit(command),
+                        outcome ->
+                                !(outcome instanceof CommandOutcome.NotController
+                                        || outcome instanceof CommandOutcome.Unknown));
     }
 
     /// Commits a configuration change that [#hasApplied] can detect.
@@ -199,20 +194,6 @@ final class VoterCluster implements AutoCloseable {
 
     Path directory(int nodeId) {
         return directory.resolve("node-" + nodeId);
-    }
-
-    /// Returns a currently free port that was not returned before. It is below the ephemeral range
-    /// and the range from which a quorum picks its own port, so that neither can take it before the
-    /// node binds it.
-    static int freePort() {
-        while (true) {
-            int port = 10_000 + Math.floorMod(NEXT_PORT.getAndIncrement(), 10_000);
-            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            } catch (IOException _) {
-                // The port is in use; try the next one.
-            }
-        }
     }
 
     @Override

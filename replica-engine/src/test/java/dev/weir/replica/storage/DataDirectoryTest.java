@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -67,7 +68,6 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /// Tests the life cycle of a [DataDirectory] with real threads: formatting, restarts, partition
@@ -146,7 +146,9 @@ class DataDirectoryTest {
     /// Reads all committed values from `offset`. First waits for the partition's published state,
     /// which reflects a metadata image only after the next mailbox turn.
     private static List<String> read(Partition partition, long offset) {
-        await(() -> partition.status().leading() || partition.status().offlineReason().isPresent());
+        await()
+                .until(
+                        () -> partition.status().leading() || partition.status().offlineReason().isPresent());
         var values = new ArrayList<String>();
         var next = offset;
         while (next < partition.status().highWatermark()) {
@@ -165,16 +167,6 @@ class DataDirectoryTest {
             data.slice().release();
         }
         return values;
-    }
-
-    private static void await(BooleanSupplier condition) {
-        var deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() > deadlineNs) {
-                throw new AssertionError("the condition was not met within 20 s");
-            }
-            Thread.onSpinWait();
-        }
     }
 
     @Test
@@ -417,12 +409,13 @@ class DataDirectoryTest {
             assertThat(directory.partitions().find(id(0))).isEmpty();
             assertThat(directory.partitions().find(id(1))).isPresent();
             assertThat(produce(removed, "late")).isInstanceOf(ProduceOutcome.Closed.class);
-            await(() -> !disk.exists(path().resolve(id(0).directoryName())));
-            await(
-                    () ->
-                            disk.list(path()).stream()
-                                    .map(Path::toString)
-                                    .noneMatch(name -> name.endsWith(SegmentFileNames.DELETED)));
+            await().until(() -> !disk.exists(path().resolve(id(0).directoryName())));
+            await()
+                    .until(
+                            () ->
+                                    disk.list(path()).stream()
+                                            .map(Path::toString)
+                                            .noneMatch(name -> name.endsWith(SegmentFileNames.DELETED)));
         }
     }
 
@@ -474,7 +467,7 @@ class DataDirectoryTest {
             var _ = removed.fetch(fetch, waiting::complete);
 
             directory.partitions().apply(2, List.of(reassigned(0)));
-            await(() -> !disk.exists(path().resolve(id(0).directoryName())));
+            await().until(() -> !disk.exists(path().resolve(id(0).directoryName())));
             var _ = removed.fetch(fetch, late::complete);
 
             var hint = new NotLeaderHint(2, 2);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -41,7 +42,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /// Tests a data directory whose simulated disk returns I/O errors or runs out of space.
@@ -109,16 +109,6 @@ class FailedDirectoryTest {
         return result.orTimeout(20, TimeUnit.SECONDS).join();
     }
 
-    private static void await(BooleanSupplier condition) {
-        var deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-        while (!condition.getAsBoolean()) {
-            if (System.nanoTime() > deadlineNs) {
-                throw new AssertionError("the condition was not met within 20 s");
-            }
-            Thread.onSpinWait();
-        }
-    }
-
     private void format() {
         DataDirectory.format(
                 disk,
@@ -156,7 +146,7 @@ class FailedDirectoryTest {
 
     private DataDirectory reopenAfterClearingFailure() {
         var directory = openAndFail();
-        await(() -> disk.exists(MARKER));
+        await().until(() -> disk.exists(MARKER));
         directory.close();
         disk.delete(MARKER);
         var again = open();
@@ -171,11 +161,11 @@ class FailedDirectoryTest {
         assertThat(directory.hasFailed()).isTrue();
         for (var p = 0; p < 3; p++) {
             var each = partition(directory, p);
-            await(() -> each.status().offlineReason().isPresent());
+            await().until(() -> each.status().offlineReason().isPresent());
             assertThat(produce(each, "later")).isInstanceOf(ProduceOutcome.LogDirOffline.class);
             assertThat(each.status().highWatermark()).isEqualTo(1);
         }
-        await(() -> disk.exists(MARKER));
+        await().until(() -> disk.exists(MARKER));
         directory.close();
         assertThat(reported).containsExactly(DIRECTORY);
         assertThatThrownBy(this::open).isInstanceOf(LogException.PreviousFailureException.class);
@@ -205,7 +195,7 @@ class FailedDirectoryTest {
             var directory = openAndFail();
             for (var p = 0; p < 3; p++) {
                 var each = partition(directory, p);
-                await(() -> each.status().offlineReason().isPresent());
+                await().until(() -> each.status().offlineReason().isPresent());
             }
             assertThat(lines)
                     .singleElement()
@@ -306,7 +296,7 @@ class FailedDirectoryTest {
         produce(partition(directory, 0), "b");
 
         // then
-        await(directory::hasFailed);
+        await().until(directory::hasFailed);
         assertThat(produce(partition(directory, 0), "c"))
                 .isInstanceOf(ProduceOutcome.LogDirOffline.class);
         directory.close();
@@ -320,12 +310,12 @@ class FailedDirectoryTest {
         injectIoError(ShutdownStateMarker.FILE);
 
         directory.onRegistered(1);
-        await(() -> disk.exists(MARKER));
+        await().until(() -> disk.exists(MARKER));
         directory.partitions().apply(1, assigned(1, 1, List.of(1)));
 
         assertThat(directory.hasFailed()).isTrue();
         assertThat(reported).containsExactly(DIRECTORY);
-        await(() -> partition(directory, 0).status().offlineReason().isPresent());
+        await().until(() -> partition(directory, 0).status().offlineReason().isPresent());
         assertThat(produce(partition(directory, 0), "a"))
                 .isInstanceOf(ProduceOutcome.LogDirOffline.class);
         directory.close();

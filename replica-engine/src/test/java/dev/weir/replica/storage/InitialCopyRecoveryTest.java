@@ -3,6 +3,7 @@ package dev.weir.replica.storage;
 
 import static dev.weir.replica.core.PartitionAssignment.NO_LEADER;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
@@ -43,7 +44,6 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 
 /// Tests a copy of a compacted partition that a restart of the copying node (node 1) interrupts.
 ///
@@ -144,7 +144,9 @@ class InitialCopyRecoveryTest {
         }
         push(3, leaderEpoch, 3, "c", "last");
         apply(leaderEpoch + 1, 1, 1);
-        await(() -> partition().status().leading() && partition().status().highWatermark() == 4);
+        await()
+                .until(
+                        () -> partition().status().leading() && partition().status().highWatermark() == 4);
         var result = new CompletableFuture<FetchOutcome>();
         partition()
                 .fetch(
@@ -209,7 +211,9 @@ class InitialCopyRecoveryTest {
     }
 
     private ReplicaMessage.OpenSession awaitSession(int leaderEpoch) {
-        await(() -> links.session.isDone() && links.session.join().leaderEpoch() == leaderEpoch);
+        await()
+                .until(
+                        () -> links.session.isDone() && links.session.join().leaderEpoch() == leaderEpoch);
         return links.session.join();
     }
 
@@ -225,18 +229,11 @@ class InitialCopyRecoveryTest {
                     new ReplicaMessage.Push(
                             open.session(), leaderEpoch, end, new Batch(batch.duplicate()), 4, 0);
             partition().receive(leaderId, open.lane(), push);
-            await(
-                    () ->
-                            partition().status().logEndOffset() > offset
-                                    || !open.equals(links.session.join()));
-        }
-    }
-
-    private static void await(BooleanSupplier condition) {
-        var deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime() - deadlineNs).as("time past the deadline").isNegative();
-            Thread.yield();
+            await()
+                    .until(
+                            () ->
+                                    partition().status().logEndOffset() > offset
+                                            || !open.equals(links.session.join()));
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum.peer;
 
+import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -38,10 +39,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /// Tests a [VoterAdmissionGate] on a fake, empty Raft log whose voter set the test controls.
@@ -105,10 +103,10 @@ class VoterAdmissionGateTest {
                         return olderVoters.join();
                     };
             var older = Thread.ofPlatform().daemon().start(this::refresh);
-            await(readStarted::isDone);
+            await().until(readStarted::isDone);
             voters = () -> List.of(self, peer(name(2), CLOSED_PORT));
             var newer = Thread.ofPlatform().daemon().start(this::refresh);
-            await(() -> !newer.isAlive() || newer.getState() == Thread.State.BLOCKED);
+            await().until(() -> !newer.isAlive() || newer.getState() == Thread.State.BLOCKED);
 
             olderVoters.complete(List.of());
             older.join();
@@ -130,7 +128,7 @@ class VoterAdmissionGateTest {
 
         voters = () -> List.of(self, confirming, slow);
 
-        await(() -> gate.canVote(name(2), VOTE));
+        await().until(() -> gate.canVote(name(2), VOTE));
         assertThat(calls).hasValueGreaterThanOrEqualTo(3);
     }
 
@@ -156,7 +154,7 @@ class VoterAdmissionGateTest {
                                 return VoterStatusClient.Outcome.SETTLED;
                             })) {
                 caller.start();
-                await(isSlow::isDone);
+                await().until(isSlow::isDone);
             }
 
             assertThat(isSlow).isCompletedWithValue(false);
@@ -168,7 +166,7 @@ class VoterAdmissionGateTest {
         var confirming = serve(2, () -> {}, true);
         voters = () -> List.of(self, confirming);
         open(() -> ClusterImage.EMPTY);
-        await(() -> gate.canVote(name(2), VOTE));
+        await().until(() -> gate.canVote(name(2), VOTE));
         return confirming;
     }
 
@@ -191,14 +189,6 @@ class VoterAdmissionGateTest {
         var server = NettyServerBuilder.forAddress(address).addService(service).build().start();
         servers.add(server);
         return peer(name(nodeId), server.getPort());
-    }
-
-    private static void await(BooleanSupplier condition) {
-        long deadlineNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (!condition.getAsBoolean()) {
-            assertThat(deadlineNs - System.nanoTime()).as("time left to wait").isPositive();
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
-        }
     }
 
     private void open(Supplier<ClusterImage> image) {
