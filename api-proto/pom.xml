@@ -16,7 +16,6 @@
     <!-- Applications depend on this module, so it targets the oldest widely used Java version that has the features it
          needs. -->
     <maven.compiler.release>21</maven.compiler.release>
-    <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <weir.errorprone.skip>true</weir.errorprone.skip>
   </properties>
 

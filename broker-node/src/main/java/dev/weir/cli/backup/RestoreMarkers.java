@@ -5,6 +5,7 @@ import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.copy.GroupOffsets;
 import dev.weir.client.Admin;
 import dev.weir.client.TopicPartition;
+import dev.weir.common.StableConstants;
 
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +23,7 @@ final class RestoreMarkers {
     private final Admin admin;
 
     /// How far the restore of a topic has come.
+    @StableConstants
     enum Stage {
         /// The topic has its temporary configuration, and holds a prefix of the records.
         COPYING,

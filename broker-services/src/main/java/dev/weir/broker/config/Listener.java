@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
+import dev.weir.common.StableConstants;
+
 import java.util.Locale;
 
 /// The network listeners of a node, as `insecure.listeners` names them.
+@StableConstants
 public enum Listener {
     /// Serves gRPC and Kafka clients.
     CLIENT,

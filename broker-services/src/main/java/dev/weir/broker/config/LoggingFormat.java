@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
+import dev.weir.common.StableConstants;
+
 /// The output format of a node's log messages (`logging.format`).
+@StableConstants
 public enum LoggingFormat {
     /// Human-readable lines.
     TEXT,

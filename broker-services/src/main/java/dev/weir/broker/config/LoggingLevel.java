@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
+import dev.weir.common.StableConstants;
+
 /// The verbosity of a node's log messages (`logging.level`). Each level includes the preceding
 /// ones.
+@StableConstants
 public enum LoggingLevel {
     /// No messages.
     OFF,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.error;
 
+import dev.weir.common.StableConstants;
+
 /// The error codes that a node returns to clients (`ErrorInfo.reason` in gRPC), each with its
 /// retriability, description and remedy. `docs/reference/errors.md` is generated from this list,
 /// and a test checks that it is current.
@@ -8,6 +10,7 @@ package dev.weir.broker.error;
 /// Once released, a reason never changes its meaning or the status code that a protocol adapter
 /// maps it to. New reasons may be added; a client that does not recognize a reason should act on
 /// the status code.
+@StableConstants
 public enum ErrorReason {
     INVALID_REQUEST(
             Retry.NO,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits;
 
+import dev.weir.common.StableConstants;
 import dev.weir.metadata.image.ClusterImage;
 
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,7 @@ import java.util.function.Supplier;
 public final class NodeProbes {
 
     /// The kinds of probe, as in Kubernetes.
+    @StableConstants
     public enum Probe {
         /// The node has opened its directories and listeners. It may still wait for a majority.
         STARTUP,

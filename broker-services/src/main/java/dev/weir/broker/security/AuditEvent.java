@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
+import dev.weir.common.StableConstants;
+
 /// A login or a denied request, for the [AuditLog]. It must not contain a secret. The log truncates
 /// long values.
 ///
@@ -15,6 +17,7 @@ public record AuditEvent(
         Type type, String principal, String host, String protocol, String action, String cause) {
 
     /// The kinds of events.
+    @StableConstants
     public enum Type {
         /// A client authenticated. Recorded once for each connection and credential.
         LOGIN,

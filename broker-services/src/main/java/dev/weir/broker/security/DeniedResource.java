@@ -3,6 +3,7 @@ package dev.weir.broker.security;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.security.Authorizer.Resource;
+import dev.weir.common.StableConstants;
 
 import java.util.Arrays;
 import java.util.Locale;
@@ -10,6 +11,7 @@ import java.util.Optional;
 
 /// The type of the resource that caused an `ACL_DENIED` error. The error's metadata names it in
 /// lower case, under the key `denied_resource`.
+@StableConstants
 public enum DeniedResource {
     CLUSTER,
     TOPIC,

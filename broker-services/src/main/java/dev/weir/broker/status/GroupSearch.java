@@ -5,6 +5,7 @@ import dev.weir.broker.security.core.Visibility;
 import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.GroupLag;
 import dev.weir.broker.status.core.LagTrend;
+import dev.weir.common.StableConstants;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.Comparator;
@@ -23,6 +24,7 @@ public final class GroupSearch {
     private GroupSearch() {}
 
     /// Selects the groups to return.
+    @StableConstants(ordinals = true)
     public enum Filter {
         ALL,
         FALLING_BEHIND,
@@ -30,6 +32,7 @@ public final class GroupSearch {
     }
 
     /// The sort key.
+    @StableConstants(ordinals = true)
     public enum Order {
         /// By time lag, the age of the oldest unconsumed record. In descending order, groups
         /// without members come last.

@@ -2,6 +2,7 @@
 package dev.weir.broker.status;
 
 import dev.weir.broker.status.core.ClusterStatus;
+import dev.weir.common.StableConstants;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
@@ -22,6 +23,7 @@ public final class TopicSearch {
     private TopicSearch() {}
 
     /// Selects the topics to return. `IDLE` means no write for 30 days.
+    @StableConstants(ordinals = true)
     public enum Filter {
         ALL,
         UNHEALTHY,
@@ -30,6 +32,7 @@ public final class TopicSearch {
     }
 
     /// The sort key. `WRITTEN` is the current write rate.
+    @StableConstants(ordinals = true)
     public enum Order {
         SIZE,
         NAME,

@@ -3,6 +3,7 @@ package dev.weir.broker.transaction;
 
 import dev.weir.broker.transaction.core.TransactionSnapshot;
 import dev.weir.broker.transaction.core.TransactionState;
+import dev.weir.common.StableConstants;
 import dev.weir.replica.core.ProducerIdentity;
 
 import java.util.List;
@@ -28,6 +29,7 @@ public record TransactionDetails(
         List<Participant> participants) {
 
     /// The state of the latest transaction that the coordinator knows of.
+    @StableConstants
     public enum State {
         /// The instance has had no transaction yet.
         IDLE,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.config;
 
+import dev.weir.common.StableConstants;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
@@ -19,6 +20,7 @@ import java.util.UUID;
 public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String> file) {
 
     /// The source of a value.
+    @StableConstants
     public enum Source {
         /// Set for the topic.
         TOPIC,

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
+import dev.weir.common.StableConstants;
+
 /// The stage of a broker between joining and leaving the cluster. Unlike fencing, it persists
 /// across restarts of the broker.
+@StableConstants
 public enum BrokerMembership {
     /// The broker joined a cluster that already had partitions, and has not received its share yet.
     JOINING,

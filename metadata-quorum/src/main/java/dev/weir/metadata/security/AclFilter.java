@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.security;
 
+import dev.weir.common.StableConstants;
+
 import java.util.Optional;
 
 /// Selects [Acl]s, like Kafka's `AclBindingFilter`. An empty component matches every value. Any
@@ -26,6 +28,7 @@ public record AclFilter(
                     Optional.empty());
 
     /// How the filter's resource name selects ACLs (KIP-290).
+    @StableConstants
     public enum Pattern {
         /// ACLs of either pattern type with exactly this name.
         ANY,

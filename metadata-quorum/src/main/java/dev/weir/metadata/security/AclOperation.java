@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.security;
 
+import dev.weir.common.StableConstants;
+
 /// The operations that an [Acl] can allow or deny, as in Kafka. The metadata log stores the names.
+@StableConstants
 public enum AclOperation {
     /// Every operation.
     ALL,

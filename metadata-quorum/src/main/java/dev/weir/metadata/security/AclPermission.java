@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.security;
 
+import dev.weir.common.StableConstants;
+
 /// Whether an [Acl] allows or denies its operation. The metadata log stores the names.
+@StableConstants
 public enum AclPermission {
     ALLOW,
     /// Takes precedence over every ACL that allows the operation.

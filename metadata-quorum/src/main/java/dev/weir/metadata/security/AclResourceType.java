@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.security;
 
+import dev.weir.common.StableConstants;
+
 /// The kinds of resources that an [Acl] can name, as in Kafka. The metadata log stores the names.
+@StableConstants
 public enum AclResourceType {
     TOPIC,
     GROUP,

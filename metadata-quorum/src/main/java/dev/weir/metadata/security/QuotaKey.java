@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.security;
 
+import dev.weir.common.StableConstants;
+
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Optional;
 
 /// The limits that a quota can set, as in Kafka. Each applies to every node separately. The
 /// metadata log stores the names.
+@StableConstants
 public enum QuotaKey {
     /// Produced bytes per second.
     PRODUCER_BYTE_RATE,

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.security;
 
+import dev.weir.common.StableConstants;
+
 import java.util.Arrays;
 import java.util.Optional;
 
 /// The SCRAM mechanisms for which a user can have a verifier. The metadata log stores the names.
+@StableConstants
 public enum ScramAlgorithm {
     SHA_256("SCRAM-SHA-256", 32),
     SHA_512("SCRAM-SHA-512", 64);

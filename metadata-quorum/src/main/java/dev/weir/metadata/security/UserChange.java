@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.security;
 
+import dev.weir.common.StableConstants;
+
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -17,6 +19,7 @@ public record UserChange(
         SortedMap<ScramAlgorithm, ScramVerifier> set,
         SortedSet<ScramAlgorithm> remove) {
     /// The state that the user must be in, and what happens to mechanisms that the change omits.
+    @StableConstants
     public enum Kind {
         /// The user must not exist.
         CREATE,

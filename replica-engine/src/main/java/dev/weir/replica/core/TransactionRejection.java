@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.common.StableConstants;
+
 /// The reason why a participant did not accept a transactional write. Nothing was stored.
+@StableConstants
 public enum TransactionRejection {
     /// The coordinator's grant, or the outcome of the previous transaction, did not arrive in time.
     /// The write can be retried unchanged.

@@ -11,6 +11,7 @@ import dev.weir.broker.error.Failures;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.common.StableConstants;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver.Source;
 import dev.weir.metadata.config.GroupConfigKeys;
@@ -40,6 +41,7 @@ import java.util.concurrent.CompletionStage;
 record AlterConfigsHandler(ConfigAdminService configs, KafkaClusterView node) {
 
     /// An `IncrementalAlterConfigs` operation. The ordinal is the id on the wire.
+    @StableConstants(ordinals = true)
     private enum Operation {
         SET,
         DELETE,

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain.core;
 
+import dev.weir.common.StableConstants;
+
 /// The machine-readable type of a [Finding] that `weir explain` reports. `explain.proto` defines
 /// the same names and documents each one.
+@StableConstants
 public enum FindingCode {
     /// A code of a newer node that this version does not know.
     UNSPECIFIED,

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.common.StableConstants;
+
 /// The server-side strategies for assigning partitions to the members of a consumer group.
 /// [TargetAssignmentBuilder] implements them.
+@StableConstants
 public enum AssignmentStrategy {
     /// Balances the partitions while moving as few as possible.
     STICKY(1),

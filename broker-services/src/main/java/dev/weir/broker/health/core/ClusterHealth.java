@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
+import dev.weir.common.StableConstants;
+
 import java.util.List;
 import java.util.Optional;
 
@@ -34,6 +36,7 @@ public record ClusterHealth(
         Optional<Lag> lag) {
 
     /// The overall state of the cluster.
+    @StableConstants
     public enum Status {
         /// There are no findings.
         HEALTHY,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.health.core;
 
+import dev.weir.common.StableConstants;
+
 /// Information about a planned operation or a recommended step. Unlike a [ClusterFinding], it is
 /// not a problem, and affects neither the health status nor any alert. Immutable.
 ///
@@ -11,6 +13,7 @@ public record ClusterNotice(Code code, String title, String detail, String comma
 
     /// The kind of a notice. The names are public and stable; `docs/guides/health.md` describes
     /// each.
+    @StableConstants
     public enum Code {
         REASSIGNMENTS_RUNNING,
         NODE_DECOMMISSIONING,

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.problem.core;
 
+import dev.weir.common.StableConstants;
+
 import java.util.Arrays;
 
 /// Identifies the kind of a health finding. The names are public and stable: they appear in the
 /// API, in `weir cluster health --output json` and in the `code` label of `weir_cluster_findings`.
 /// `docs/guides/health.md` describes each. They are sent by name, so their order has no meaning.
+@StableConstants
 public enum HealthCode {
     // The metadata quorum.
     NO_CONTROLLER,

@@ -2,6 +2,7 @@
 package dev.weir.broker.status.core;
 
 import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.common.StableConstants;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.List;
@@ -49,6 +50,7 @@ public record NodeDiagnostics(
     public record ReplicaFault(Kind kind, int count, TopicIdPartition example, long durationMs) {
 
         /// The fault of a replica.
+        @StableConstants
         public enum Kind {
             /// The replica is the leader and has uncommitted records, but its high watermark has
             /// not advanced.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.StableConstants;
+
 /// The reason why the controller rejected a command. A rejected command is guaranteed to have
 /// changed nothing.
 ///
@@ -10,6 +12,7 @@ public record CommandRejection(Code code, String message) {
 
     /// The complete list of rejection reasons. Each maps to one row of `docs/reference/errors.md`.
     /// The names are sent between nodes, so a released name must not change.
+    @StableConstants
     public enum Code {
         /// The name is not a valid topic name.
         INVALID_TOPIC_NAME,

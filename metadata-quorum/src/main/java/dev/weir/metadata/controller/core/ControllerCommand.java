@@ -3,6 +3,7 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.IsrMember;
+import dev.weir.common.StableConstants;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
@@ -406,6 +407,7 @@ public sealed interface ControllerCommand {
             implements ControllerCommand {}
 
     /// A step in a broker's membership. A step that was already taken succeeds without a change.
+    @StableConstants
     enum MembershipChange {
         /// Records that a joining broker has been assigned its share of the replicas.
         FINISH_JOIN,
@@ -511,6 +513,7 @@ public sealed interface ControllerCommand {
     record LogEnd(int lastEpoch, long endOffset) {}
 
     /// The type of a requested leader election.
+    @StableConstants
     enum ElectionKind {
         /// Elects the first replica in the replica list, if it is live and in the ISR.
         PREFERRED,

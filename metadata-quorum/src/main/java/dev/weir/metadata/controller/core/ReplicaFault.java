@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.StableConstants;
+
 /// A problem that a running broker reports to the controller about one of its replicas.
+@StableConstants
 public enum ReplicaFault {
     /// The log cannot be used. The replica is treated as unavailable.
     OFFLINE,

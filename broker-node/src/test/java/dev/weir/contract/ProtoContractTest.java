@@ -1,92 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.api;
+package dev.weir.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.ServiceDescriptor;
 
-import dev.weir.api.internal.v1.ReplicationProto;
-import dev.weir.api.v1.Admin;
-import dev.weir.api.v1.ClusterStatus;
-import dev.weir.api.v1.Common;
-import dev.weir.api.v1.Explain;
-import dev.weir.api.v1.Fetch;
-import dev.weir.api.v1.Group;
-import dev.weir.api.v1.Metadata;
-import dev.weir.api.v1.Produce;
-import dev.weir.api.v1.ReassignmentOuterClass;
-import dev.weir.api.v1.Security;
-import dev.weir.api.v1.TransactionProto;
-
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/// Checks that the `weir.v1` API stays backward compatible and that all proto names follow the
-/// style guide.
+/// Checks that every `.proto` file stays backward compatible, and that the names in the public API
+/// follow the style guide.
 ///
-/// `contract.txt` lists every field, enum value and RPC, one per line. Removing or changing a line
-/// breaks existing applications. `./mvnw test -pl api-proto -Dcontract.update=true` adds new lines
-/// to the file.
-///
-/// `weir.internal.v1` is used only between nodes, which exchange the protocol version when they
-/// connect. It is checked for style but is not listed in the contract.
+/// `contracts/protobuf.txt` lists every field, enum value and RPC. Removing or changing a line
+/// breaks existing applications, stored data or a rolling upgrade.
 class ProtoContractTest {
 
-    private static final Path CONTRACT_FILE = Path.of("src/test/resources/contract.txt");
+    private static List<FileDescriptor> files;
 
-    private static final List<FileDescriptor> FILES =
-            List.of(
-                    Common.getDescriptor(),
-                    Produce.getDescriptor(),
-                    Fetch.getDescriptor(),
-                    Metadata.getDescriptor(),
-                    Admin.getDescriptor(),
-                    Group.getDescriptor(),
-                    Explain.getDescriptor(),
-                    ClusterStatus.getDescriptor(),
-                    ReassignmentOuterClass.getDescriptor(),
-                    Security.getDescriptor(),
-                    TransactionProto.getDescriptor());
-
-    private static final List<FileDescriptor> INTERNAL_FILES =
-            List.of(ReplicationProto.getDescriptor());
+    @BeforeAll
+    static void loadFiles() throws IOException, ReflectiveOperationException {
+        files = ProtoFiles.load();
+    }
 
     @Test
     void contractIsBackwardCompatibleAndListsAllAdditions() throws IOException {
-        // Given
-        var listed = new TreeSet<>(Files.readAllLines(CONTRACT_FILE, StandardCharsets.UTF_8));
-
-        // When
-        var actual = new TreeSet<>(FILES.stream().flatMap(ProtoContractTest::lines).toList());
-
-        // Then
-        assertThat(actual).as("contract lines that were removed or changed").containsAll(listed);
-        if (Boolean.getBoolean("contract.update")) {
-            Files.write(CONTRACT_FILE, actual, StandardCharsets.UTF_8);
-        } else {
-            assertThat(listed)
-                    .as("additions to list with -Dcontract.update=true")
-                    .isEqualTo(actual);
-        }
+        Contract.named("protobuf.txt")
+                .check(files.stream().flatMap(ProtoContractTest::lines).toList());
     }
 
     @Test
     void protoNamesFollowStyleGuide() {
         var violations = new ArrayList<String>();
-        for (var file : Stream.concat(FILES.stream(), INTERNAL_FILES.stream()).toList()) {
+        for (var file : files.stream().filter(ProtoContractTest::followsStyleGuide).toList()) {
             for (var service : file.getServices()) {
                 violations.addAll(serviceViolations(service));
             }
@@ -103,6 +59,12 @@ class ProtoContractTest {
         }
 
         assertThat(violations).isEmpty();
+    }
+
+    /// The other internal services share messages between their RPCs.
+    private static boolean followsStyleGuide(FileDescriptor file) {
+        return file.getPackage().equals("weir.v1")
+                || file.getName().equals("weir/internal/v1/replication.proto");
     }
 
     private static List<String> serviceViolations(ServiceDescriptor service) {
@@ -136,19 +98,26 @@ class ProtoContractTest {
     }
 
     private static Stream<String> lines(FileDescriptor file) {
-        var fields =
-                file.getMessageTypes().stream()
-                        .flatMap(message -> message.getFields().stream())
-                        .map(ProtoContractTest::line);
-        var values =
-                file.getEnumTypes().stream()
-                        .flatMap(type -> type.getValues().stream())
-                        .map(value -> value.getFullName() + " = " + value.getNumber());
+        var messages = file.getMessageTypes().stream().flatMap(ProtoContractTest::lines);
+        var enums = file.getEnumTypes().stream().flatMap(ProtoContractTest::lines);
         var methods =
                 file.getServices().stream()
                         .flatMap(service -> service.getMethods().stream())
                         .map(ProtoContractTest::line);
-        return Stream.of(fields, values, methods).flatMap(one -> one);
+        return Stream.of(messages, enums, methods).flatMap(one -> one);
+    }
+
+    /// The nested types include the entries of maps, which hold the types of keys and values.
+    private static Stream<String> lines(Descriptor message) {
+        var fields = message.getFields().stream().map(ProtoContractTest::line);
+        var messages = message.getNestedTypes().stream().flatMap(ProtoContractTest::lines);
+        var enums = message.getEnumTypes().stream().flatMap(ProtoContractTest::lines);
+        return Stream.of(fields, messages, enums).flatMap(one -> one);
+    }
+
+    private static Stream<String> lines(EnumDescriptor type) {
+        return type.getValues().stream()
+                .map(value -> value.getFullName() + " = " + value.getNumber());
     }
 
     private static String line(FieldDescriptor field) {
