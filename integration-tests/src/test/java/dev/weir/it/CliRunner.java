@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,6 +59,13 @@ final class CliRunner {
     /// Runs a command and waits for it to exit.
     static Result run(String... arguments) {
         return runWithInput(new byte[0], arguments);
+    }
+
+    /// Runs a command of another binary, such as an earlier version, and waits for it to exit.
+    static Result runBinary(Path binary, String... arguments) {
+        var command = builder(arguments);
+        command.command().set(0, binary.toString());
+        return WeirBinary.await(start(command));
     }
 
     /// Runs a command with `input` as its standard input and waits for it to exit.

@@ -85,12 +85,14 @@ final class ClusterNodeProcess {
         return config.resolveSibling("data");
     }
 
-    /// Runs `weir format` and returns its JSON output.
+    /// Runs `weir format` of the node's binary and returns its JSON output.
     JsonObject format(String... arguments) {
         var all = new ArrayList<>(List.of("format", "--config", config.toString()));
         all.addAll(List.of("--output", "json"));
         all.addAll(List.of(arguments));
-        return CliRunner.run(all.toArray(String[]::new)).assertSucceeded().lastLineAsJson();
+        return CliRunner.runBinary(binary, all.toArray(String[]::new))
+                .assertSucceeded()
+                .lastLineAsJson();
     }
 
     /// Makes the next [#start] use the binary of this build.

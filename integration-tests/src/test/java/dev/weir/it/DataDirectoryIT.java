@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static dev.weir.it.DataDirectoryWriter.JOURNALED_VALUE;
+import static dev.weir.it.DataDirectoryWriter.PASSWORD;
+import static dev.weir.testkit.Await.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.entry;
+import static org.assertj.core.api.Assertions.tuple;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.weir.api.v1.EntityQuotas;
+import dev.weir.api.v1.TransactionState;
+import dev.weir.api.v1.UserDescription;
+import dev.weir.client.Admin;
+import dev.weir.client.ClientException;
+import dev.weir.client.ConfigResource;
+import dev.weir.client.ConfigValue;
+import dev.weir.metadata.record.FeatureLevelSet;
+
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/// Starts the current binary on the checked-in data directory of each feature level, and checks
+/// everything that [DataDirectoryWriter] has stored in it.
+///
+/// With `-Darchive.from=FILE`, that binary first writes the directory of its feature level.
+///
+/// The results do not depend on the date. Records and offsets are kept forever, and a transaction's
+/// timeout starts again with the node. Transactional ids do not expire either, because a node
+/// suspends expiry for an hour after it has been down for more than an hour.
+class DataDirectoryIT {
+
+    private static final Path ARCHIVES = Path.of("src/test/resources/data-directories");
+
+    /// The first feature level that has a directory.
+    private static final int FIRST_LEVEL = 5;
+
+    @TempDir private Path directory;
+
+    @BeforeAll
+    static void writeRequestedArchive(@TempDir Path home) throws Exception {
+        var binary = System.getProperty("archive.from");
+        if (binary != null) {
+            DataDirectoryWriter.write(Path.of(binary), home, ARCHIVES);
+        }
+    }
+
+    static Stream<DataDirectoryArchive> archives() {
+        return IntStream.rangeClosed(FIRST_LEVEL, FeatureLevelSet.MAX_WEIR_VERSION_LEVEL)
+                .mapToObj(level -> new DataDirectoryArchive(ARCHIVES, level));
+    }
+
+    @ParameterizedTest
+    @MethodSource("archives")
+    void readsDirectoryOfEveryFeatureLevel(DataDirectoryArchive archive) throws IOException {
+        assertThat(archive.file())
+                .as("the level's directory; see 'Add a feature level' in CONTRIBUTING.md")
+                .exists();
+
+        assertReadable(archive);
+    }
+
+    /// Keeps the writer working for the next feature level.
+    @Test
+    @Tag("long")
+    void readsDirectoryOfCurrentBinary(@TempDir Path home) throws Exception {
+        assertReadable(DataDirectoryWriter.write(WeirBinary.FILE, home, home));
+    }
+
+    private void assertReadable(DataDirectoryArchive archive) throws IOException {
+        try (var node = new SecureNodeProcess(directory, WeirBinary.FILE)) {
+            archive.unpack(node.process().dataDir());
+            assertNeedsReplayAndHasSnapshot(node.process().dataDir());
+
+            node.start();
+
+            try (var client = node.connect()) {
+                var admin = client.admin();
+                assertThat(admin.describeCluster().featureLevel())
+                        .isEqualTo(archive.featureLevel());
+                assertTopics(node, admin);
+                assertTransactions(node, admin);
+                assertGroups(admin);
+                assertSecurityMetadata(admin);
+                assertLoginsAndAcls(node);
+            }
+        }
+    }
+
+    private static void assertNeedsReplayAndHasSnapshot(Path dataDir) throws IOException {
+        assertThat(DataDirectoryWriter.segmentsWith(dataDir, JOURNALED_VALUE)).isEmpty();
+        var journal = Files.readString(dataDir.resolve("journal.wal"), ISO_8859_1);
+        assertThat(journal.contains(JOURNALED_VALUE)).as("the record is in the journal").isTrue();
+        assertThat(dataDir.resolve("metadata"))
+                .isDirectoryRecursivelyContaining("glob:**/sm/snapshot.*");
+    }
+
+    private static void assertTopics(SecureNodeProcess node, Admin admin) {
+        try (var consumer = node.kafkaConsumer(Map.of())) {
+            assertThat(read(consumer, "orders")).isEqualTo(orders());
+            assertThat(read(consumer, "settings")).containsExactly("1 b=only", "2 a=latest");
+            assertThat(read(consumer, "outbox"))
+                    .containsExactly("0 key=flushed", "1 key=" + JOURNALED_VALUE);
+        }
+        assertThat(admin.describeConfigs(new ConfigResource.Topic("settings")))
+                .extracting(ConfigValue::name, ConfigValue::value)
+                .contains(tuple("cleanup.policy", "compact"), tuple("retention.ms", "-1"));
+    }
+
+    /// Ends by aborting the open transaction.
+    private static void assertTransactions(SecureNodeProcess node, Admin admin) {
+        try (var consumer = node.kafkaConsumer(Map.of())) {
+            assertThat(read(consumer, "payments"))
+                    .containsExactly("0 key=committed", "2 key=aborted", "4 key=open");
+        }
+        try (var consumer = node.kafkaConsumer(Map.of("isolation.level", "read_committed"))) {
+            assertThat(read(consumer, "payments")).containsExactly("0 key=committed");
+            assertThat(endOffset(consumer, "payments")).as("the last stable offset").isEqualTo(4);
+            awaitState(admin, "committed", TransactionState.TRANSACTION_STATE_COMMITTED);
+            awaitState(admin, "aborted", TransactionState.TRANSACTION_STATE_ABORTED);
+            awaitState(admin, "open", TransactionState.TRANSACTION_STATE_OPEN);
+            assertThat(admin.describeTransaction("open").getTimeoutMs())
+                    .isEqualTo(DataDirectoryWriter.TRANSACTION_TIMEOUT_MS);
+
+            assertThat(admin.abortTransaction("open")).isPresent();
+
+            await("the abort marker").until(() -> endOffset(consumer, "payments") == 6);
+            assertThat(read(consumer, "payments")).containsExactly("0 key=committed");
+        }
+    }
+
+    private static void awaitState(Admin admin, String id, TransactionState state) {
+        await("the state of the transactional id " + id)
+                .until(() -> admin.describeTransaction(id).getState(), state::equals);
+    }
+
+    private static void assertGroups(Admin admin) {
+        var orders = new dev.weir.client.TopicPartition("orders", 0);
+        assertThat(admin.listGroupOffsets("grpc", List.of())).containsOnly(entry(orders, 1L));
+        assertThat(admin.listGroupOffsets("classic", List.of())).containsOnly(entry(orders, 2L));
+        assertThat(admin.listGroupOffsets("transactional", List.of()))
+                .containsOnly(entry(orders, 3L));
+    }
+
+    /// The records of alice are in the snapshot, and those of bob are in the log after it.
+    private static void assertSecurityMetadata(Admin admin) {
+        var security = admin.security();
+        assertThat(security.listUsers())
+                .extracting(UserDescription::getName)
+                .containsExactly("alice", "bob");
+        assertThat(security.listAcls())
+                .hasSize(3)
+                .contains(DataDirectoryWriter.ALICE_READS_ORDERS)
+                .containsAll(DataDirectoryWriter.BOB_READS_PREFIX_EXCEPT_ORDERS);
+        assertThat(security.listQuotas())
+                .extracting(each -> each.getEntity().getUserName(), EntityQuotas::getLimitsMap)
+                .containsExactlyInAnyOrder(
+                        tuple("alice", DataDirectoryWriter.QUOTA_LIMITS),
+                        tuple("bob", DataDirectoryWriter.QUOTA_LIMITS));
+    }
+
+    private static void assertLoginsAndAcls(SecureNodeProcess node) {
+        try (var alice =
+                node.kafkaConsumer(
+                        SecureNodeProcess.scramLogin("SCRAM-SHA-256", "alice", PASSWORD))) {
+            assertThat(read(alice, "orders")).isEqualTo(orders());
+            assertThatThrownBy(() -> read(alice, "outbox"))
+                    .isInstanceOf(TopicAuthorizationException.class);
+        }
+        try (var bob =
+                node.kafkaConsumer(
+                        SecureNodeProcess.scramLogin("SCRAM-SHA-512", "bob", PASSWORD))) {
+            assertThat(read(bob, "outbox")).hasSize(2);
+            assertThatThrownBy(() -> read(bob, "orders"))
+                    .isInstanceOf(TopicAuthorizationException.class);
+        }
+        try (var alice = node.connect("alice", PASSWORD);
+                var impostor = node.connect("alice", "another-password")) {
+            assertThat(alice.admin().security().whoAmI().getName()).isEqualTo("alice");
+            assertThatThrownBy(() -> impostor.admin().security().whoAmI())
+                    .isInstanceOfSatisfying(
+                            ClientException.class,
+                            e -> assertThat(e.reason()).isEqualTo("UNAUTHENTICATED"));
+        }
+    }
+
+    /// Returns the records of the topic `orders`, which has one batch of each compression codec.
+    private static List<String> orders() {
+        var records = new ArrayList<String>();
+        for (var codec : DataDirectoryWriter.CODECS) {
+            records.add(records.size() + " " + codec + "=" + codec.repeat(100));
+        }
+        return records;
+    }
+
+    /// Returns all records of a topic as `OFFSET KEY=VALUE`.
+    private static List<String> read(KafkaConsumer<String, String> consumer, String topic) {
+        var partition = new TopicPartition(topic, 0);
+        consumer.assign(List.of(partition));
+        consumer.seek(partition, 0);
+        long endOffset = endOffset(consumer, topic);
+        var records = new ArrayList<String>();
+        await("the end of the topic " + topic)
+                .until(
+                        () -> {
+                            for (var each : consumer.poll(Duration.ofMillis(20))) {
+                                records.add(each.offset() + " " + each.key() + "=" + each.value());
+                            }
+                            return consumer.position(partition) >= endOffset;
+                        });
+        return records;
+    }
+
+    private static long endOffset(KafkaConsumer<String, String> consumer, String topic) {
+        var partition = new TopicPartition(topic, 0);
+        return consumer.endOffsets(List.of(partition)).get(partition);
+    }
+}
