@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.client.net.ClusterIdHeader;
 
 import io.grpc.Metadata;
@@ -70,9 +72,13 @@ final class ClusterIdVerifier {
 
     private final Map<String, String> lastFailures = new ConcurrentHashMap<>();
 
-    // Guarded by this.
+    @GuardedBy("this")
     private boolean isDisconnected;
+
+    @GuardedBy("this")
     private boolean hasWarned;
+
+    @GuardedBy("this")
     private long warnedAtNs;
 
     ClusterIdVerifier(List<String> bootstrap) {

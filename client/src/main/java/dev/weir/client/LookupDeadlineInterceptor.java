@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.client.core.AdaptiveLookupTimeout;
 
 import io.grpc.CallOptions;
@@ -19,9 +21,9 @@ import java.util.concurrent.TimeUnit;
 /// cluster responds. It takes each call's timeout from an [AdaptiveLookupTimeout], and updates that
 /// object with the call's latency or expiry. Thread-safe.
 ///
-/// @param timeout shared by all calls to the cluster; guarded by its own monitor
+/// @param timeout shared by all calls to the cluster
 /// @param limitNs the upper bound of the timeout, in nanoseconds
-record LookupDeadlineInterceptor(AdaptiveLookupTimeout timeout, long limitNs)
+record LookupDeadlineInterceptor(@GuardedBy("itself") AdaptiveLookupTimeout timeout, long limitNs)
         implements ClientInterceptor {
 
     @Override

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.api.v1.CommitResult;
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.GetServerInfoResponse;
@@ -39,9 +41,9 @@ import java.util.concurrent.TimeUnit;
 /// Maintains a consumer's group membership over a single `Join` stream: receives assignments, sends
 /// offset commits and reconnects. The membership stays alive whether or not the application polls.
 ///
-/// Thread-safe. This object's monitor guards the [GroupMemberCore] and the stream. Network events
-/// are queued to a background thread, which also runs the timers; calls from the consumer enter the
-/// core directly. Commit futures are completed outside the monitor.
+/// Thread-safe. Network events are queued to a background thread, which also runs the timers; calls
+/// from the consumer enter the [GroupMemberCore] directly. Commit futures are completed outside the
+/// monitor.
 final class MembershipManager {
 
     /// An input to the [GroupMemberCore], which returns the effects to perform.
@@ -57,9 +59,15 @@ final class MembershipManager {
     private final NodeConnections nodes;
     private final Duration commitTimeout;
     private final Runnable onChange;
+
+    @GuardedBy("this")
     private final GroupMemberCore<CompletableFuture<Void>> member;
+
     private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
+
+    @GuardedBy("this")
     private @Nullable JoinStream call;
+
     private volatile boolean isChanged;
     private volatile boolean isClosed;
 
@@ -194,6 +202,7 @@ final class MembershipManager {
         completions.forEach(Runnable::run);
     }
 
+    @GuardedBy("this")
     private void perform(
             GroupMemberEffect<CompletableFuture<Void>> effect, List<Runnable> completions) {
         switch (effect) {
@@ -233,6 +242,7 @@ final class MembershipManager {
                         new IllegalStateException("no response"));
     }
 
+    @GuardedBy("this")
     private void openStream(long streamId, String memberId) {
         if (call != null) {
             call.cancel();
@@ -246,6 +256,7 @@ final class MembershipManager {
         next.send(GroupMemberMessages.join(config, memberId));
     }
 
+    @GuardedBy("this")
     private void abandonStream() {
         if (call != null) {
             nodes.rotateFrom(call.node);
@@ -253,6 +264,7 @@ final class MembershipManager {
         }
     }
 
+    @GuardedBy("this")
     private void probeNode(long streamId) {
         if (call == null) {
             return;
@@ -293,6 +305,7 @@ final class MembershipManager {
                         });
     }
 
+    @GuardedBy("this")
     private void commit(GroupMemberEffect.Commit<?> commit) {
         if (call != null) {
             call.inFlightCommit = commit.offsets().keySet();
@@ -300,6 +313,7 @@ final class MembershipManager {
         }
     }
 
+    @GuardedBy("this")
     private void send(JoinRequest request) {
         if (call != null) {
             call.send(request);
@@ -314,7 +328,7 @@ final class MembershipManager {
         private final String node;
         private final CountDownLatch ended = new CountDownLatch(1);
         private @Nullable ClientCallStreamObserver<JoinRequest> requests;
-        private boolean isHalfClosed;
+        private volatile boolean isHalfClosed;
         private volatile boolean isCancelled;
 
         /// The partitions of the commit in flight. There is at most one such commit.

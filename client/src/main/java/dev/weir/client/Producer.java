@@ -184,7 +184,8 @@ public final class Producer implements AutoCloseable {
                 isActivated = true;
             }
         } finally {
-            unlock(partition);
+            partition.lock.unlock();
+            wakeSenderIfSkipped(partition);
         }
         if (!isAppended) {
             return appendWithMemory(partition, record, timestampMs, callback);
@@ -321,7 +322,8 @@ public final class Producer implements AutoCloseable {
                     continue;
                 }
             } finally {
-                unlock(partition);
+                partition.lock.unlock();
+                wakeSenderIfSkipped(partition);
             }
             buffer = waitForMemory(requiredBytes, deadlineNs);
         }
@@ -383,10 +385,9 @@ public final class Producer implements AutoCloseable {
         return buffer;
     }
 
-    /// Releases a partition's lock, and wakes the sender loop if it skipped the partition while the
-    /// lock was held.
-    private void unlock(ProducerTopicState.Partition partition) {
-        partition.lock.unlock();
+    /// Wakes the sender loop if it skipped the partition while its lock was held. Must be called
+    /// after each release of that lock.
+    private void wakeSenderIfSkipped(ProducerTopicState.Partition partition) {
         if (partition.wasSkipped) {
             partition.wasSkipped = false;
             sender.wake();
@@ -406,7 +407,8 @@ public final class Producer implements AutoCloseable {
             }
             partition.isActive = true;
         } finally {
-            unlock(partition);
+            partition.lock.unlock();
+            wakeSenderIfSkipped(partition);
         }
         sender.activate(partition);
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.api.v1.TopicRef;
 import dev.weir.client.core.PartitionAccumulator;
 import dev.weir.client.core.StickyPartitioner;
@@ -16,11 +18,12 @@ import java.util.concurrent.locks.ReentrantLock;
 /// and the selection of a partition for each record. Thread-safe.
 final class ProducerTopicState {
 
-    /// The state of one partition. `lock` guards the accumulator and the non-volatile flags; full
-    /// batches are removed without it.
+    /// The state of one partition.
     static final class Partition {
         final TopicPartition id;
         final TopicRef topicRef;
+
+        /// Requires `lock`, except to remove full batches.
         final PartitionAccumulator<SendCallback> accumulator;
 
         /// Not a monitor, because application threads and the sender loop contend here, and a
@@ -28,10 +31,12 @@ final class ProducerTopicState {
         final ReentrantLock lock = new ReentrantLock();
 
         /// Whether the partition is registered with the sender loop.
+        @GuardedBy("lock")
         boolean isActive;
 
         /// Whether the sender loop would take a full batch now. If not, a produce response wakes
         /// the loop first.
+        @GuardedBy("lock")
         boolean isAwaited;
 
         /// Whether the sender loop skipped the partition because the lock was held. The lock holder
@@ -40,6 +45,7 @@ final class ProducerTopicState {
 
         /// Whether the partition no longer accepts records, so that `send` must look up the topic
         /// again.
+        @GuardedBy("lock")
         boolean isRetired;
 
         /// Whether a record has specified this partition explicitly. Its records must then not be
@@ -64,9 +70,12 @@ final class ProducerTopicState {
 
     /// Every partition that the topic has ever had. A topic can be re-created with fewer partitions
     /// and grow again, and there must never be two objects for the same partition.
+    @GuardedBy("this")
     private Partition[] allPartitions = new Partition[0];
 
     private volatile Partition[] partitions = allPartitions;
+
+    @GuardedBy("this")
     private long metadataOffset = Long.MIN_VALUE;
 
     /// Whether a partition count notification may have been missed.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
@@ -25,24 +27,38 @@ final class RecordHandlerDispatcher implements ProcessingProgress, AutoCloseable
     /// Large enough that a handler rarely has to wait for the polling thread.
     private static final int MAX_QUEUED_BATCHES = 4;
 
-    /// The queue and progress of one partition. Its monitor guards the mutable state.
+    /// The queue and progress of one partition.
     private static final class Lane {
         final TopicPartition partition;
+
+        @GuardedBy("this")
         final Queue<FetchedBatch> queue = new ArrayDeque<>();
 
         /// All records below this offset have been processed. Invariant: `processedOffset <=
         /// dispatchedOffset`.
+        @GuardedBy("this")
         long processedOffset;
 
         /// The end offset (exclusive) of the last batch that was added.
+        @GuardedBy("this")
         long dispatchedOffset;
 
+        @GuardedBy("this")
         boolean isRunning;
+
+        @GuardedBy("this")
         boolean isPaused;
 
         Lane(TopicPartition partition, long fromOffset) {
             this.partition = partition;
             this.processedOffset = fromOffset;
+        }
+
+        /// Returns the offset of the first unprocessed record, or empty if there is none.
+        synchronized OptionalLong firstUnprocessedOffset() {
+            return processedOffset < dispatchedOffset
+                    ? OptionalLong.of(processedOffset)
+                    : OptionalLong.empty();
         }
     }
 
@@ -106,14 +122,8 @@ final class RecordHandlerDispatcher implements ProcessingProgress, AutoCloseable
     @Override
     public OptionalLong processedOffset(TopicPartition partition) {
         var lane = lanes.get(partition);
-        if (lane != null) {
-            synchronized (lane) {
-                if (lane.processedOffset < lane.dispatchedOffset) {
-                    return OptionalLong.of(lane.processedOffset);
-                }
-            }
-        }
-        return reader.position(partition);
+        var offset = lane == null ? OptionalLong.empty() : lane.firstUnprocessedOffset();
+        return offset.isPresent() ? offset : reader.position(partition);
     }
 
     @Override
@@ -153,9 +163,8 @@ final class RecordHandlerDispatcher implements ProcessingProgress, AutoCloseable
         threads.close();
         for (var lane : lanes.values()) {
             reader.resume(lane.partition);
-            if (lane.processedOffset < lane.dispatchedOffset) {
-                reader.assign(lane.partition, StartPosition.at(lane.processedOffset));
-            }
+            lane.firstUnprocessedOffset()
+                    .ifPresent(offset -> reader.assign(lane.partition, StartPosition.at(offset)));
         }
     }
 

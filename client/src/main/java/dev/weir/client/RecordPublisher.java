@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import org.jspecify.annotations.Nullable;
 
 import java.time.Duration;
@@ -72,7 +74,7 @@ public final class RecordPublisher implements Flow.Publisher<ConsumerRecord>, Au
         void sendTo(Flow.Subscriber<?> subscriber);
     }
 
-    /// Polls the consumer and delivers its records on demand. Its monitor guards the mutable state.
+    /// Polls the consumer and delivers its records on demand.
     private static final class RecordSubscription implements Flow.Subscription {
         private static final Duration UNTIL_WOKEN = Duration.ofHours(1);
 
@@ -81,9 +83,11 @@ public final class RecordPublisher implements Flow.Publisher<ConsumerRecord>, Au
         private final CountDownLatch ended = new CountDownLatch(1);
 
         /// The number of records that were requested and not yet delivered.
+        @GuardedBy("this")
         private long demand;
 
         /// The signal to send at the end, or `null` while the subscription is active.
+        @GuardedBy("this")
         private @Nullable TerminalSignal terminalSignal;
 
         RecordSubscription(Consumer consumer, Flow.Subscriber<? super ConsumerRecord> subscriber) {

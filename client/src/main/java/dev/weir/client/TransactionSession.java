@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.api.v1.ProducerIdentity;
 import dev.weir.api.v1.TransactRequest;
 import dev.weir.api.v1.TransactResponse;
@@ -51,8 +53,10 @@ final class TransactionSession {
 
     private long attemptTimeoutNs = INITIAL_ATTEMPT_TIMEOUT_NS;
 
-    // This object's monitor guards the following fields.
+    @GuardedBy("this")
     private @Nullable TransactStream latest;
+
+    @GuardedBy("this")
     private boolean isClosed;
 
     TransactionSession(TransactionConfig config, Duration requestTimeout, NodeConnections nodes) {

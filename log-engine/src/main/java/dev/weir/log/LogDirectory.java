@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
@@ -42,6 +44,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// Manages one data directory: its file lock, its identity, its journal, the recovery points of its
@@ -77,12 +80,16 @@ public final class LogDirectory implements AutoCloseable {
     private volatile Optional<Disk.Volume> volume = Optional.empty();
 
     private final ReentrantLock lock = new ReentrantLock();
-    private Map<TopicIdPartition, Long>
-            recoveryPoints; // Guarded by lock. An immutable copy of the checkpoint file.
-    private final Map<TopicIdPartition, PartitionLog> openLogs =
-            new TreeMap<>(); // Guarded by lock.
-    // The recovery points of the logs that were closed since the last checkpoint. Guarded by
-    // lock.
+
+    /// An immutable copy of the checkpoint file.
+    @GuardedBy("lock")
+    private Map<TopicIdPartition, Long> recoveryPoints;
+
+    @GuardedBy("lock")
+    private final Map<TopicIdPartition, PartitionLog> openLogs = new TreeMap<>();
+
+    /// The recovery points of the logs that were closed since the last checkpoint.
+    @GuardedBy("lock")
     private final Map<TopicIdPartition, Long> closedEndOffsets = new TreeMap<>();
 
     private LogDirectory(
@@ -490,11 +497,9 @@ public final class LogDirectory implements AutoCloseable {
         try {
             var offsets = currentRecoveryPoints();
             openLogs.values().forEach(PartitionLog::settle);
+            var isFirst = isFirstRecoveryPoint();
             offsets.entrySet()
-                    .removeIf(
-                            point ->
-                                    isFirstRecoveryPoint(point)
-                                            && !unflushed.contains(point.getKey()));
+                    .removeIf(point -> isFirst.test(point) && !unflushed.contains(point.getKey()));
             writeRecoveryPoints(offsets);
             closedEndOffsets.keySet().removeAll(offsets.keySet());
         } finally {
@@ -507,7 +512,7 @@ public final class LogDirectory implements AutoCloseable {
         lock.lock();
         try {
             return currentRecoveryPoints().entrySet().stream()
-                    .filter(this::isFirstRecoveryPoint)
+                    .filter(isFirstRecoveryPoint())
                     .map(Map.Entry::getKey)
                     .collect(Collectors.toCollection(TreeSet::new));
         } finally {
@@ -515,10 +520,13 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    private boolean isFirstRecoveryPoint(Map.Entry<TopicIdPartition, Long> point) {
-        return point.getValue() > 0 && !recoveryPoints.containsKey(point.getKey());
+    @GuardedBy("lock")
+    private Predicate<Map.Entry<TopicIdPartition, Long>> isFirstRecoveryPoint() {
+        var stored = recoveryPoints;
+        return point -> point.getValue() > 0 && !stored.containsKey(point.getKey());
     }
 
+    @GuardedBy("lock")
     private Map<TopicIdPartition, Long> currentRecoveryPoints() {
         var offsets = new TreeMap<>(closedEndOffsets);
         openLogs.forEach((partition, log) -> offsets.put(partition, log.recoveryPoint()));
@@ -537,6 +545,7 @@ public final class LogDirectory implements AutoCloseable {
 
     /// Applies the changes and writes the checkpoint file if its content differs. An offset of 0
     /// removes the entry.
+    @GuardedBy("lock")
     private void writeRecoveryPoints(Map<TopicIdPartition, Long> changes) {
         var next = new TreeMap<>(recoveryPoints);
         changes.forEach(

@@ -32,6 +32,7 @@ class ArchitectureTest {
                         "dev.weir.record..",
                         "java..",
                         "org.jspecify.annotations",
+                        "com.google.errorprone.annotations.concurrent",
                         "org.slf4j..")
                 .because(
                         "the log must not depend on networking, cluster state, protobuf or a"
@@ -72,7 +73,11 @@ class ArchitectureTest {
 
     @Test
     void diskPackageHasNoUpwardDependencies() {
-        assertOnlyDependsOn("dev.weir.log.disk", "java..", "org.jspecify.annotations");
+        assertOnlyDependsOn(
+                "dev.weir.log.disk",
+                "java..",
+                "org.jspecify.annotations",
+                "com.google.errorprone.annotations.concurrent");
     }
 
     @Test

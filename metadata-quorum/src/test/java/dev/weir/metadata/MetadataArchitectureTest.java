@@ -123,7 +123,8 @@ class MetadataArchitectureTest {
 
     @Test
     void watchDependsOnlyOnImages() {
-        assertDependsOnlyOn("dev.weir.metadata.watch", IMAGE);
+        assertDependsOnlyOn(
+                "dev.weir.metadata.watch", IMAGE, "com.google.errorprone.annotations.concurrent");
     }
 
     @Test

@@ -3,6 +3,7 @@ package dev.weir.record;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdInputStream;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import net.jpountz.lz4.LZ4FrameInputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
@@ -31,7 +32,8 @@ final class Codecs {
     private static final int MAX_POOLED = 4;
 
     /// Idle zstd decompressors. They are pooled because creating one takes longer than
-    /// decompressing a small batch. Guarded by its own monitor.
+    /// decompressing a small batch.
+    @GuardedBy("itself")
     private static final ArrayDeque<ZstdInputStream> ZSTD_POOL = new ArrayDeque<>(MAX_POOLED);
 
     private Codecs() {}

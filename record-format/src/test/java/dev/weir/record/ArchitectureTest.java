@@ -27,6 +27,7 @@ class ArchitectureTest {
                         "dev.weir.record",
                         "java..",
                         "org.jspecify.annotations",
+                        "com.google.errorprone.annotations.concurrent",
                         "org.xerial.snappy",
                         "net.jpountz.lz4",
                         "com.github.luben.zstd")

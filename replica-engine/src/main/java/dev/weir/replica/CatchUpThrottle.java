@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.replica.core.CatchUpPriority;
 import dev.weir.replica.core.CatchUpRateLimiter;
 
@@ -10,6 +12,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /// Limits one direction of a node's catch-up traffic, across all partitions and data directories.
@@ -21,13 +24,24 @@ public final class CatchUpThrottle {
     private final LongSupplier clockNs;
     private final Timer timer;
 
-    // All guarded by this.
-    private final CatchUpRateLimiter limiter = new CatchUpRateLimiter();
-    private final Map<CatchUpRateLimiter.Account, Runnable> listeners = new HashMap<>();
-    private long transferredBytes;
+    @GuardedBy("this")
+    private final State state = new State();
 
-    /// The time of the earliest pending timer task, if it is known.
-    private OptionalLong wakeAtNs = OptionalLong.empty();
+    /// The mutable state, which [#update] passes to each change.
+    private static final class State {
+        final CatchUpRateLimiter limiter = new CatchUpRateLimiter();
+        final Map<CatchUpRateLimiter.Account, Runnable> listeners = new HashMap<>();
+        long transferredBytes;
+
+        /// The time of the earliest pending timer task, if it is known.
+        OptionalLong wakeAtNs = OptionalLong.empty();
+
+        void onTimer(OptionalLong due) {
+            if (wakeAtNs.equals(due)) {
+                wakeAtNs = OptionalLong.empty();
+            }
+        }
+    }
 
     /// Runs a brief task once after a delay, never on the calling thread.
     @FunctionalInterface
@@ -55,52 +69,51 @@ public final class CatchUpThrottle {
     ///
     /// @param bytesPerSecond at least 1, or [CatchUpRateLimiter#UNLIMITED]
     public void setRate(long bytesPerSecond) {
-        update(() -> limiter.setRate(bytesPerSecond, clockNs.getAsLong()));
+        update(locked -> locked.limiter.setRate(bytesPerSecond, clockNs.getAsLong()));
     }
 
     public synchronized long bytesPerSecond() {
-        return limiter.bytesPerSecond();
+        return state.limiter.bytesPerSecond();
     }
 
     /// Returns the total number of bytes that have counted toward the limit.
     public synchronized long transferredBytes() {
-        return transferredBytes;
+        return state.transferredBytes;
     }
 
     /// Registers a replication session. The caller must close the result when the session ends.
     ///
     /// @param onGranted runs after each grant, on any thread; must not block
     public synchronized Share open(CatchUpPriority priority, Runnable onGranted) {
-        var account = limiter.open(priority);
-        listeners.put(account, onGranted);
+        var account = state.limiter.open(priority);
+        state.listeners.put(account, onGranted);
         return new Share(account);
     }
 
     /// Changes the limiter, and then makes the grants that are due.
-    private void update(Runnable change) {
+    private void update(Consumer<State> change) {
         List<Runnable> granted;
         synchronized (this) {
-            change.run();
+            change.accept(state);
             long nowNs = clockNs.getAsLong();
-            granted = limiter.grant(nowNs).stream().map(listeners::get).toList();
-            limiter.delayNs().ifPresent(delayNs -> wakeAfter(delayNs, nowNs));
+            var listeners = state.listeners;
+            granted = state.limiter.grant(nowNs).stream().map(listeners::get).toList();
+            var delayNs = state.limiter.delayNs();
+            if (delayNs.isPresent()) {
+                wakeAfter(delayNs.getAsLong(), nowNs);
+            }
         }
         granted.forEach(Runnable::run);
     }
 
+    @GuardedBy("this")
     private void wakeAfter(long delayNs, long nowNs) {
-        if (wakeAtNs.isPresent() && wakeAtNs.getAsLong() - nowNs <= delayNs) {
+        if (state.wakeAtNs.isPresent() && state.wakeAtNs.getAsLong() - nowNs <= delayNs) {
             return;
         }
         var due = OptionalLong.of(nowNs + delayNs);
-        wakeAtNs = due;
-        timer.schedule(delayNs, () -> update(() -> onTimer(due)));
-    }
-
-    private void onTimer(OptionalLong due) {
-        if (wakeAtNs.equals(due)) {
-            wakeAtNs = OptionalLong.empty();
-        }
+        state.wakeAtNs = due;
+        timer.schedule(delayNs, () -> update(locked -> locked.onTimer(due)));
     }
 
     /// One replication session's share of the limit. See the methods of the same names in
@@ -114,14 +127,15 @@ public final class CatchUpThrottle {
 
         public long availableBytes() {
             synchronized (CatchUpThrottle.this) {
-                return limiter.availableBytes(account);
+                return state.limiter.availableBytes(account);
             }
         }
 
         /// Requests a grant unless that would leave the session more than `grants` unspent ones.
         public void requestUpTo(int grants) {
             update(
-                    () -> {
+                    locked -> {
+                        var limiter = locked.limiter;
                         if (limiter.availableBytes(account)
                                 <= (grants - 1) * limiter.grantBytes()) {
                             limiter.request(account);
@@ -130,22 +144,22 @@ public final class CatchUpThrottle {
         }
 
         public void setPriority(CatchUpPriority priority) {
-            update(() -> limiter.setPriority(account, priority));
+            update(locked -> locked.limiter.setPriority(account, priority));
         }
 
         public void spend(long bytes) {
             update(
-                    () -> {
-                        transferredBytes += bytes;
-                        limiter.spend(account, bytes, clockNs.getAsLong());
+                    locked -> {
+                        locked.transferredBytes += bytes;
+                        locked.limiter.spend(account, bytes, clockNs.getAsLong());
                     });
         }
 
         public void close() {
             update(
-                    () -> {
-                        limiter.close(account);
-                        listeners.remove(account);
+                    locked -> {
+                        locked.limiter.close(account);
+                        locked.listeners.remove(account);
                     });
         }
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.FlushTicket;
 
 import java.util.ArrayDeque;
@@ -42,14 +44,20 @@ public final class FlushScheduler {
     private final JournalQueue journal;
     private final int maxSlots;
     private final Object lock = new Object();
+
+    @GuardedBy("lock")
     private final ArrayDeque<Client> waiting = new ArrayDeque<>();
+
+    @GuardedBy("lock")
     private int usedSlots;
 
     /// The flushes waiting for the next group flush. A group flush needs no slot, because only one
     /// runs at a time.
-    private final ArrayDeque<GroupedFlush> groupQueue = new ArrayDeque<>(); // guarded by lock
+    @GuardedBy("lock")
+    private final ArrayDeque<GroupedFlush> groupQueue = new ArrayDeque<>();
 
-    private boolean isGroupFlushRunning; // guarded by lock
+    @GuardedBy("lock")
+    private boolean isGroupFlushRunning;
 
     private record GroupedFlush(FlushTicket flush, Runnable onComplete) {}
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.FlushTicket;
 import dev.weir.mailbox.OutputCork;
 
@@ -65,8 +67,10 @@ public final class JournalQueue {
     private final Timer timer;
     private final Runnable startTask = this::startIfIdle;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private List<QueuedFlush> queue = new ArrayList<>();
+
+    @GuardedBy("this")
     private boolean isWriting;
 
     // Used only by the thread that is writing.

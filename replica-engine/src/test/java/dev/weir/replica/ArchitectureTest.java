@@ -31,6 +31,7 @@ class ArchitectureTest {
                         "dev.weir.record..",
                         "java..",
                         "org.jspecify.annotations",
+                        "com.google.errorprone.annotations.concurrent",
                         "org.slf4j..")
                 .because("replication logic must not depend on a wire protocol")
                 .check(CLASSES);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.problem.NodeProblemRegistry;
@@ -38,8 +40,9 @@ public final class RetentionWarningMonitor {
     private final DataDirectories data;
     private final NodeProblemRegistry problems;
     private final Object orphanCheck = new Object();
-    private final Map<HealthCode, NodeProblem> raised =
-            new EnumMap<>(HealthCode.class); // Guarded by this.
+
+    @GuardedBy("this")
+    private final Map<HealthCode, NodeProblem> raised = new EnumMap<>(HealthCode.class);
 
     public RetentionWarningMonitor(
             BrokerConfig config, DataDirectories data, NodeProblemRegistry problems) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.controller;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.api.internal.v1.BrokerHeartbeat;
 import dev.weir.api.internal.v1.ControllerServiceGrpc;
 import dev.weir.api.internal.v1.GcPressure;
@@ -59,9 +61,10 @@ final class BrokerHeartbeatSender implements BrokerSession {
     private final UUID incarnation;
     private final Consumer<BrokerHeartbeatSender> onClose;
 
-    /// Guarded by this object's monitor, as is `local`.
+    @GuardedBy("this")
     private @Nullable ControllerGateway localController;
 
+    @GuardedBy("this")
     private @Nullable BrokerSession local;
 
     private @Nullable SessionStream stream;

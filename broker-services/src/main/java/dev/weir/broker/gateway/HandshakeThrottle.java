@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.gateway;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.net.PeerEncryption;
 
 import io.netty.channel.ChannelDuplexHandler;
@@ -39,7 +41,8 @@ final class HandshakeThrottle implements PeerEncryption {
 
     private final PeerEncryption encryption;
 
-    /// The nodes that have a handshake in progress. Guarded by this object.
+    /// The nodes that have a handshake in progress.
+    @GuardedBy("this")
     private final Map<OptionalInt, Handshakes> nodes = new HashMap<>();
 
     /// @param waiting the action that starts each waiting connection, oldest first

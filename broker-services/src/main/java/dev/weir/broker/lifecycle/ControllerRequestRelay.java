@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.lifecycle;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.lifecycle.core.LifecycleEvent;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.ReplicaControllerChannel;
@@ -23,8 +25,10 @@ public final class ControllerRequestRelay implements ReplicaControllerChannel {
 
     private volatile Consumer<LifecycleEvent> target = _ -> {};
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final List<LifecycleEvent> buffered = new ArrayList<>();
+
+    @GuardedBy("this")
     private boolean isConnected;
 
     /// Sends the buffered events and all future events to `newTarget`.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.mailbox.StreamTimer;
 
 import org.jspecify.annotations.Nullable;
@@ -108,12 +110,22 @@ public final class FetchMemoryLimiter {
 
         private final @Nullable Runnable onRevoked;
 
-        // Guarded by this.
+        @GuardedBy("this")
         private long heldBytes;
+
+        @GuardedBy("this")
         private long reservedBytes;
+
+        @GuardedBy("this")
         private long sinceMs;
+
+        @GuardedBy("this")
         private boolean isWaiting;
+
+        @GuardedBy("this")
         private MemoryBudget.@Nullable Waiter waiter;
+
+        @GuardedBy("this")
         private boolean isClosed;
 
         private Lease(@Nullable Runnable onRevoked) {
@@ -246,6 +258,7 @@ public final class FetchMemoryLimiter {
             }
         }
 
+        @GuardedBy("this")
         private void update(long held, long reserved) {
             boolean wasEmpty = heldBytes + reservedBytes == 0;
             boolean isEmpty = held + reserved == 0;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.error.StreamErrors;
@@ -54,9 +56,13 @@ public final class QuotaEnforcer implements ImageListener {
     private volatile QuotaRules rules = QuotaRules.NONE;
     private volatile boolean isActive;
 
-    // Guarded by `this`.
+    @GuardedBy("this")
     private final QuotaBuckets buckets = new QuotaBuckets(MAX_BUCKETS);
+
+    @GuardedBy("this")
     private final Set<ClientQuota.Scope> logged = new HashSet<>();
+
+    @GuardedBy("this")
     private long nextLogResetMs = Long.MIN_VALUE;
 
     /// Creates an enforcer that has no quotas until it receives an image.
@@ -209,6 +215,7 @@ public final class QuotaEnforcer implements ImageListener {
         }
     }
 
+    @GuardedBy("this")
     private boolean shouldLog(ClientQuota.Scope scope, long nowMs) {
         if (nowMs >= nextLogResetMs) {
             nextLogResetMs = nowMs + LOG_INTERVAL_MS;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
@@ -31,10 +33,14 @@ public final class ResponseMemoryLimiter {
     private final long limitBytes;
     private final LongSupplier clockMs;
 
-    /// The leases of serialized responses. Guards all state, including that of the leases.
+    /// The leases of serialized responses.
+    @GuardedBy("itself")
     private final LinkedHashSet<Lease> unsent = new LinkedHashSet<>();
 
+    @GuardedBy("unsent")
     private long usedBytes;
+
+    @GuardedBy("unsent")
     private long rejections;
 
     /// @param limitBytes the number of bytes that may be held at once
@@ -71,10 +77,19 @@ public final class ResponseMemoryLimiter {
     /// The memory of one response.
     public final class Lease implements AutoCloseable {
 
+        @GuardedBy("unsent")
         private long serializedBytes;
+
+        @GuardedBy("unsent")
         private long heldBytes;
+
+        @GuardedBy("unsent")
         private long overdueMs;
+
+        @GuardedBy("unsent")
         private @Nullable Runnable onRevoked;
+
+        @GuardedBy("unsent")
         private boolean isClosed;
 
         private Lease() {}
@@ -121,16 +136,24 @@ public final class ResponseMemoryLimiter {
             return fits;
         }
 
+        @GuardedBy("unsent")
         private void revokeOverdue(long maxUsedBytes, List<Runnable> revoked) {
             if (usedBytes <= maxUsedBytes) {
                 return;
             }
             long nowMs = clockMs.getAsLong();
             for (var lease : new ArrayList<>(unsent)) {
-                var action = lease.onRevoked;
-                if (usedBytes > maxUsedBytes && nowMs >= lease.overdueMs && action != null) {
-                    revoked.add(action);
-                    lease.close();
+                if (usedBytes > maxUsedBytes) {
+                    lease.closeIfOverdue(nowMs, revoked);
+                }
+            }
+        }
+
+        private void closeIfOverdue(long nowMs, List<Runnable> revoked) {
+            synchronized (unsent) {
+                if (nowMs >= overdueMs && onRevoked != null) {
+                    revoked.add(onRevoked);
+                    close();
                 }
             }
         }
@@ -150,6 +173,7 @@ public final class ResponseMemoryLimiter {
             }
         }
 
+        @GuardedBy("unsent")
         private void hold(long bytes) {
             usedBytes += bytes - heldBytes;
             heldBytes = bytes;

@@ -4,6 +4,8 @@ package dev.weir.broker.logging;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +39,7 @@ final class LogRateLimiter {
 
     private final LongSupplier nowNs;
 
-    // Guarded by itself.
+    @GuardedBy("itself")
     private final Map<String, Window> windows =
             new LinkedHashMap<>(16, 0.75f, true) {
                 private static final long serialVersionUID = 1L;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.peer;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
@@ -52,7 +54,8 @@ public final class PeerTlsMonitor implements AutoCloseable {
     private final Function<Endpoint, Optional<String>> probe;
     private final Supplier<List<Target>> targets;
 
-    /// The latest result for each target. Guarded by this object.
+    /// The latest result for each target.
+    @GuardedBy("this")
     private final Map<Endpoint, Result> results = new HashMap<>();
 
     private volatile List<String> failures = List.of();
@@ -111,7 +114,7 @@ public final class PeerTlsMonitor implements AutoCloseable {
                 () -> probe.apply(address), task -> threads().newThread(task).start());
     }
 
-    private Result last(Target target) {
+    private synchronized Result last(Target target) {
         return results.getOrDefault(target.address(), new Result(Long.MIN_VALUE, Optional.empty()));
     }
 
@@ -122,6 +125,7 @@ public final class PeerTlsMonitor implements AutoCloseable {
                 || last.timeMs() <= nowMs - WORKING_PEER_INTERVAL_MS;
     }
 
+    @GuardedBy("this")
     private void onResult(Target target, Optional<String> cause, long nowMs) {
         var failure =
                 cause.map(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.replication;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.client.net.ActivityInterceptor;
 import dev.weir.client.net.ConnectionActivity;
@@ -36,7 +38,7 @@ import java.util.concurrent.TimeUnit;
 ///     └─── backoff ◀─────┴──────────────────────────┘   (20 ms, doubled up to 500 ms)
 /// ```
 ///
-/// Thread-safe. The state is guarded by `this`, and no callback runs while the lock is held.
+/// Thread-safe. No callback runs while the lock is held.
 final class OutgoingLink {
 
     private static final int MIN_BACKOFF_MS = 20;
@@ -56,11 +58,23 @@ final class OutgoingLink {
     private final LinkContext context;
     private final NodeChannels channels;
     private final ScheduledExecutorService timer;
+
+    @GuardedBy("this")
     private List<PartitionMessage> pending = new ArrayList<>();
+
+    @GuardedBy("this")
     private @Nullable ConnectionAttempt attempt;
+
+    @GuardedBy("this")
     private boolean scheduled;
+
+    @GuardedBy("this")
     private int failures;
+
+    @GuardedBy("this")
     private long notBeforeNs;
+
+    @GuardedBy("this")
     private long brokenNs;
 
     OutgoingLink(
@@ -217,8 +231,8 @@ final class OutgoingLink {
             scheduled = false;
             if (opened == null) {
                 backOff();
-            } else if (!opened.isEnded) {
-                attempt = opened;
+            } else {
+                opened.makeCurrentUnlessEnded();
             }
         }
         return waiting;
@@ -229,6 +243,7 @@ final class OutgoingLink {
         context.inbox().linkBroken(peer.node(), peer.lane(), message.partition());
     }
 
+    @GuardedBy("this")
     private void backOff() {
         long backoffMs = Math.min(MAX_BACKOFF_MS, (long) MIN_BACKOFF_MS << Math.min(failures, 10));
         failures++;
@@ -247,7 +262,7 @@ final class OutgoingLink {
         private @Nullable ClientCallStreamObserver<ReplicationFrame> call;
         private @Nullable ReplicationStream stream;
 
-        /// Guarded by the enclosing [OutgoingLink].
+        @GuardedBy("OutgoingLink.this")
         private boolean isEnded;
 
         ConnectionAttempt(Endpoint address) {
@@ -259,6 +274,14 @@ final class OutgoingLink {
                             CallOptions.DEFAULT.withOnReadyThreshold(ReplicationMethod.READY_BYTES),
                             channel),
                     this);
+        }
+
+        void makeCurrentUnlessEnded() {
+            synchronized (OutgoingLink.this) {
+                if (!isEnded) {
+                    attempt = this;
+                }
+            }
         }
 
         ReplicationStream stream() {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.routing;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.TopicImage;
@@ -86,9 +88,10 @@ public final class PartitionCountNotifier implements ImageListener {
 
         private final Consumer<PartitionCount> listener;
 
-        /// Also guards `isClosed`.
+        @GuardedBy("itself")
         private final Map<String, PartitionCount> lastSent = new HashMap<>();
 
+        @GuardedBy("lastSent")
         private boolean isClosed;
 
         /// Creates a subscriber.

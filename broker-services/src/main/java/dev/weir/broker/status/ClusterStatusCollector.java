@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.status;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.routing.OffsetLookupService;
@@ -63,14 +65,28 @@ public final class ClusterStatusCollector {
     private final OffsetLookupService bounds;
     private final StreamTimer timers;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private @Nullable CompletableFuture<ClusterStatus> inFlight;
+
+    @GuardedBy("this")
     private ClusterStatus latest = ClusterStatus.NONE;
+
+    @GuardedBy("this")
     private @Nullable Membership collectedMembership;
+
+    @GuardedBy("this")
     private Map<RecordPosition, Long> timestamps = Map.of();
+
+    @GuardedBy("this")
     private Map<String, LagTrend> trends = Map.of();
+
+    @GuardedBy("this")
     private long collectedAtMs = Long.MIN_VALUE / 2;
+
+    @GuardedBy("this")
     private long lastRequestedMs = Long.MIN_VALUE / 2;
+
+    @GuardedBy("this")
     private boolean isBackgroundActive;
 
     /// Creates a collector.
@@ -157,6 +173,7 @@ public final class ClusterStatusCollector {
         }
     }
 
+    @GuardedBy("this")
     private CompletableFuture<ClusterStatus> collect() {
         var running = inFlight;
         if (running != null) {
@@ -265,6 +282,7 @@ public final class ClusterStatusCollector {
                         });
     }
 
+    @GuardedBy("this")
     private void store(ClusterStatus clusterStatus) {
         latest = clusterStatus;
         collectedAtMs = StreamTimer.nowMs();

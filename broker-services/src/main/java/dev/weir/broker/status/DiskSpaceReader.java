@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.status;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.status.core.NodeReport.Directory;
 import dev.weir.mailbox.StreamTimer;
 
@@ -28,7 +30,9 @@ public final class DiskSpaceReader {
 
     private final List<Path> directories;
     private final Function<Path, Directory> fileSystem;
-    private final Map<Path, Query> queries = new HashMap<>(); // guarded by this
+
+    @GuardedBy("this")
+    private final Map<Path, Query> queries = new HashMap<>();
 
     /// Creates a reader for `directories`, with the main data directory first.
     public DiskSpaceReader(List<Path> directories) {

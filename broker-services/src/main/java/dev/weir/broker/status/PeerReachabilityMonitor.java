@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.status;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.status.core.NodeDiagnostics.Listener;
 import dev.weir.broker.status.core.NodeDiagnostics.UnreachablePeer;
 import dev.weir.mailbox.StreamTimer;
@@ -55,7 +57,9 @@ public final class PeerReachabilityMonitor {
     private final Supplier<ClusterImage> image;
     private final IntFunction<CompletableFuture<Optional<Long>>> ping;
     private final StreamTimer timers;
-    private final Map<Target, Probe> probes = new HashMap<>(); // guarded by this
+
+    @GuardedBy("this")
+    private final Map<Target, Probe> probes = new HashMap<>();
 
     /// @param ping returns the metadata offset of a node, or empty if that node does not respond
     public PeerReachabilityMonitor(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transact;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.limits.ParsedRequestLimits;
@@ -39,10 +41,16 @@ public final class ResultCommitter {
     private final LeaderRouter.Scheduler clock;
     private final String transactionalId;
 
-    // Guarded by `this`.
+    @GuardedBy("this")
     private final ArrayDeque<Result> results = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private @Nullable CompletableFuture<Void> inFlight;
+
+    @GuardedBy("this")
     private @Nullable ApiError failure;
+
+    @GuardedBy("this")
     private OptionalLong lastUsedMs = OptionalLong.empty();
 
     ResultCommitter(TransactionBackend backend, SessionLimiter limiter, String transactionalId) {

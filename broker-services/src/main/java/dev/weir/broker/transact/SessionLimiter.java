@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transact;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.OverloadErrors;
@@ -24,8 +26,10 @@ final class SessionLimiter implements AutoCloseable {
     private final Throttle throttle;
     private final RequestMeters meters;
 
-    // Guarded by `this`.
+    @GuardedBy("this")
     private long heldBytes;
+
+    @GuardedBy("this")
     private @Nullable Runnable pausedRead;
 
     /// @param limitBytes the stream is not read while it holds at least this much memory

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.coordinator.CoordinatorEnvironment;
 import dev.weir.broker.coordinator.CoordinatorListener;
 import dev.weir.broker.coordinator.CoordinatorRuntime;
@@ -96,7 +98,7 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
             new AtomicIntegerArray(TransactionalProducerIds.SHARD_COUNT);
     private volatile @Nullable Running running;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private boolean isClosed;
 
     /// The messages of the current task. Used only on the coordinator thread.

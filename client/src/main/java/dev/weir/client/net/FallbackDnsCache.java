@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client.net;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +50,7 @@ public final class FallbackDnsCache {
 
     private record Lookup(CompletableFuture<List<InetAddress>> result, long startNs) {}
 
+    /// The state of one host. Only the synchronized methods of the cache access it.
     private static final class Entry {
         /// The result of the last successful lookup.
         private List<InetAddress> addresses = List.of();
@@ -62,7 +65,7 @@ public final class FallbackDnsCache {
     private final NameService service;
     private final long freshWaitNs;
 
-    // Guarded by this, as are the entries.
+    @GuardedBy("this")
     private final Map<String, Entry> entries =
             new LinkedHashMap<>(16, 0.75f, true) {
                 private static final long serialVersionUID = 1L;

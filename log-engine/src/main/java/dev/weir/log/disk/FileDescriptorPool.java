@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.disk;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.LogException;
 
 import java.io.IOException;
@@ -8,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -15,7 +18,6 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /// Limits the number of file descriptors of a [PooledDisk] by closing the least recently used
@@ -42,15 +44,27 @@ final class FileDescriptorPool {
     private static final int MAX_PAUSES = 1_000;
 
     private final int maxOpenFiles;
-    private final ReentrantLock lock = new ReentrantLock();
-    private final TreeMap<Name, PooledFile> files = new TreeMap<>(); // Guarded by lock.
-    private final Set<PooledFile> open = new LinkedHashSet<>(); // Guarded by lock.
-    private final ArrayDeque<Integer> rounds =
-            new ArrayDeque<>(); // The clock at recent closeUnused calls.
-    private long nextId; // Guarded by lock.
+    private final Object lock = new Object();
 
-    /// The number of descriptors that are open, opening or closing; at most `maxOpenFiles`. Guarded
-    /// by lock.
+    @GuardedBy("lock")
+    private final TreeMap<Name, PooledFile> files = new TreeMap<>();
+
+    /// The inverse of `files`. A file has no entry once it was deleted or replaced.
+    @GuardedBy("lock")
+    private final IdentityHashMap<PooledFile, Name> names = new IdentityHashMap<>();
+
+    @GuardedBy("lock")
+    private final Set<PooledFile> open = new LinkedHashSet<>();
+
+    /// The clock at the recent calls of [#closeUnused].
+    @GuardedBy("this")
+    private final ArrayDeque<Integer> rounds = new ArrayDeque<>();
+
+    @GuardedBy("lock")
+    private long nextId;
+
+    /// The number of descriptors that are open, opening or closing; at most `maxOpenFiles`.
+    @GuardedBy("lock")
     private int descriptors;
 
     /// The logical clock for LRU order. It advances with each open and each call of [#closeUnused].
@@ -73,7 +87,7 @@ final class FileDescriptorPool {
     /// The current name of a file.
     ///
     /// @param id distinguishes several handles with the same path
-    record Name(Path path, long id) implements Comparable<Name> {
+    private record Name(Path path, long id) implements Comparable<Name> {
 
         @Override
         public int compareTo(Name other) {
@@ -87,7 +101,9 @@ final class FileDescriptorPool {
     }
 
     int openFiles() {
-        return withLock(() -> descriptors);
+        synchronized (lock) {
+            return descriptors;
+        }
     }
 
     /// Returns the epoch of a write that has just completed, for [#isFlushed].
@@ -111,28 +127,19 @@ final class FileDescriptorPool {
         flushedEpoch.accumulateAndGet(coveredEpoch, Math::max);
     }
 
-    private <T> T withLock(Supplier<T> body) {
-        lock.lock();
-        try {
-            return body.get();
-        } finally {
-            lock.unlock();
-        }
-    }
-
     // File names
 
     void add(PooledFile file, Path path) {
-        withLock(
-                () -> {
-                    assignName(file, path);
-                    return open.add(file);
-                });
+        synchronized (lock) {
+            assignName(file, path);
+            open.add(file);
+        }
     }
 
+    @GuardedBy("lock")
     private void assignName(PooledFile file, Path path) {
         var name = new Name(path, nextId++);
-        file.name = name;
+        names.put(file, name);
         files.put(name, file);
     }
 
@@ -141,16 +148,18 @@ final class FileDescriptorPool {
     }
 
     void clearName(PooledFile file) {
-        withLock(
-                () -> {
-                    var name = file.name;
-                    file.name = null;
-                    return name == null || files.remove(name, file);
-                });
+        synchronized (lock) {
+            var name = names.remove(file);
+            if (name != null) {
+                files.remove(name);
+            }
+        }
     }
 
     boolean isNamed(PooledFile file) {
-        return withLock(() -> file.name != null);
+        synchronized (lock) {
+            return names.containsKey(file);
+        }
     }
 
     /// Returns the current path of a file.
@@ -158,16 +167,14 @@ final class FileDescriptorPool {
     /// @throws IllegalStateException if the file was deleted or replaced; such a file is never
     ///   evicted, so it is never reopened
     Path nameOf(PooledFile file) {
-        return withLock(
-                () -> {
-                    var name = file.name;
-                    if (name == null) {
-                        throw new IllegalStateException(
-                                "cannot reopen a file that was deleted or replaced: "
-                                        + file.path());
-                    }
-                    return name.path();
-                });
+        synchronized (lock) {
+            var name = names.get(file);
+            if (name == null) {
+                throw new IllegalStateException(
+                        "cannot reopen a file that was deleted or replaced: " + file.path());
+            }
+            return name.path();
+        }
     }
 
     /// Returns whether the pool has a file at or below this path.
@@ -176,22 +183,19 @@ final class FileDescriptorPool {
     }
 
     private List<PooledFile> filesUnder(Path path) {
-        return withLock(
-                () -> {
-                    var found =
-                            new ArrayList<>(
-                                    files.subMap(new Name(path, 0), new Name(path, Long.MAX_VALUE))
-                                            .values());
-                    // Other names can sort between a directory and its files, so search for those
-                    // separately.
-                    for (var entry : files.tailMap(new Name(path.resolve(" "), 0)).entrySet()) {
-                        if (!entry.getKey().path().startsWith(path)) {
-                            break;
-                        }
-                        found.add(entry.getValue());
-                    }
-                    return found;
-                });
+        synchronized (lock) {
+            var exact = files.subMap(new Name(path, 0), new Name(path, Long.MAX_VALUE));
+            var found = new ArrayList<>(exact.values());
+            // Other names can sort between a directory and its files, so search for those
+            // separately.
+            for (var entry : files.tailMap(new Name(path.resolve(" "), 0)).entrySet()) {
+                if (!entry.getKey().path().startsWith(path)) {
+                    break;
+                }
+                found.add(entry.getValue());
+            }
+            return found;
+        }
     }
 
     /// Opens and pins all files at or below this path. The caller must call [PooledFile#release] on
@@ -212,16 +216,14 @@ final class FileDescriptorPool {
     /// Updates the names of the affected files after a file or directory was renamed.
     void onRenamed(Path from, Path to) {
         for (var file : filesUnder(from)) {
-            withLock(
-                    () -> {
-                        var name = file.name;
-                        if (name != null) {
-                            files.remove(name);
-                            var rest = from.relativize(name.path());
-                            assignName(file, rest.toString().isEmpty() ? to : to.resolve(rest));
-                        }
-                        return true;
-                    });
+            synchronized (lock) {
+                var name = names.get(file);
+                if (name != null) {
+                    files.remove(name);
+                    var rest = from.relativize(name.path());
+                    assignName(file, rest.toString().isEmpty() ? to : to.resolve(rest));
+                }
+            }
         }
     }
 
@@ -237,7 +239,9 @@ final class FileDescriptorPool {
             return file;
         } finally {
             if (!isOpened) {
-                withLock(() -> descriptors--);
+                synchronized (lock) {
+                    descriptors--;
+                }
             }
         }
     }
@@ -257,18 +261,19 @@ final class FileDescriptorPool {
 
     /// Records that an evicted file is open again.
     void onReopened(PooledFile file) {
-        withLock(() -> open.add(file));
+        synchronized (lock) {
+            open.add(file);
+        }
     }
 
     void close(PooledFile file, DiskFile handle) {
         try {
             handle.close();
         } finally {
-            withLock(
-                    () -> {
-                        open.remove(file);
-                        return descriptors--;
-                    });
+            synchronized (lock) {
+                open.remove(file);
+                descriptors--;
+            }
         }
     }
 
@@ -300,16 +305,13 @@ final class FileDescriptorPool {
     }
 
     private boolean tryReserve() {
-        lock.lock();
-        try {
+        synchronized (lock) {
             if (descriptors >= maxOpenFiles) {
                 return false;
             }
             descriptors++;
             clock.incrementAndGet();
             return true;
-        } finally {
-            lock.unlock();
         }
     }
 
@@ -317,12 +319,10 @@ final class FileDescriptorPool {
 
     /// Returns the open files, least recently used first.
     private List<PooledFile> leastRecentlyUsed() {
-        var uses =
-                withLock(
-                        () ->
-                                open.stream()
-                                        .map(file -> new LastUse(file, file.lastUse()))
-                                        .toList());
+        List<LastUse> uses;
+        synchronized (lock) {
+            uses = open.stream().map(file -> new LastUse(file, file.lastUse())).toList();
+        }
         var latest = clock.get();
         return uses.stream()
                 .sorted(Comparator.comparingInt(use -> use.time() - latest))

@@ -50,10 +50,6 @@ final class PooledFile implements DiskFile {
     /// The pool's clock at the last use. Not volatile, because a race affects only the LRU order.
     private int lastUse;
 
-    /// The current name, or `null` once the file was deleted or replaced. Guarded by the pool's
-    /// lock.
-    FileDescriptorPool.@Nullable Name name;
-
     /// @param opened the open file, whose descriptor the pool has already counted
     /// @param reopen reopens the file under its current name, with a descriptor that the pool
     ///   counts

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.disk;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.LogException;
 
 import java.nio.ByteBuffer;
@@ -25,7 +27,8 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
     private final long reservedBytes;
     private final List<String> suffixes;
 
-    /// The growth that is allowed before the next check. Guarded by this.
+    /// The growth that is allowed before the next check.
+    @GuardedBy("this")
     private long allowanceBytes;
 
     private volatile boolean isReserveUsable;

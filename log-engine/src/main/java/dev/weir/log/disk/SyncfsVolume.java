@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.disk;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.LogException;
 
 import java.io.IOException;
@@ -49,7 +51,9 @@ final class SyncfsVolume implements Disk.Volume {
     private final Path directory;
     private final FileChannel channel;
     private final int descriptor;
-    private boolean closed; // Guarded by this.
+
+    @GuardedBy("this")
+    private boolean closed;
 
     /// @param channel a channel of the directory
     /// @param descriptor a native file descriptor of the directory

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.disk;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.LogException;
 
 import java.io.IOException;
@@ -33,7 +35,8 @@ final class UnreadablePageTracker {
 
     private static final byte FILLER = -1;
 
-    /// Start positions of the pages whose last read failed. Guarded by this.
+    /// Start positions of the pages whose last read failed.
+    @GuardedBy("this")
     private final Map<Path, NavigableSet<Long>> pages = new HashMap<>();
 
     private final Consumer<LogException> onNewFile;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.journal;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.LogException;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.segment.SegmentFlush;
@@ -55,17 +57,29 @@ public final class Journal {
     /// Whether an entry has been refused for lack of space since [#durableCheckpoint] was written.
     private volatile boolean isFull;
 
-    // Guarded by writeLock.
     private final ReentrantLock writeLock = new ReentrantLock();
+
+    @GuardedBy("writeLock")
     private final JournalBypass bypass = new JournalBypass();
+
+    @GuardedBy("writeLock")
     private @Nullable ByteBuffer frameBuffer;
+
+    @GuardedBy("writeLock")
     private boolean isWritable = true;
+
+    @GuardedBy("writeLock")
     private long retryAtRefusedEntries;
 
-    // Guarded by checkpointLock.
     private final ReentrantLock checkpointLock = new ReentrantLock();
+
+    @GuardedBy("checkpointLock")
     private final SegmentFlushPolicy policy;
+
+    @GuardedBy("checkpointLock")
     private int roundsSinceFileWrite;
+
+    @GuardedBy("checkpointLock")
     private long checkpointWrittenBytes;
 
     /// Totals since the directory was opened, and the current usage.
@@ -117,6 +131,7 @@ public final class Journal {
     ///
     /// @param accepted receives the indexes of the entries that were written
     /// @return the index of the first entry that is neither written nor refused
+    @GuardedBy("writeLock")
     private int writeFrame(List<SegmentFlush> entries, int from, List<Integer> accepted) {
         var target = fileWithSpaceFor(entries.get(from));
         if (target == null) {
@@ -145,6 +160,7 @@ public final class Journal {
     }
 
     /// Returns the file, positioned where a frame with this entry fits, or null if it has no space.
+    @GuardedBy("writeLock")
     private @Nullable JournalFile fileWithSpaceFor(SegmentFlush entry) {
         if (!isWritable || refusedEntries.sum() < retryAtRefusedEntries) {
             return null;
@@ -168,6 +184,7 @@ public final class Journal {
         return null;
     }
 
+    @GuardedBy("writeLock")
     private ByteBuffer emptyFrame(int maxBytes) {
         if (frameBuffer == null) {
             frameBuffer = ByteBuffer.allocateDirect(config.chunkBytes());
@@ -186,6 +203,7 @@ public final class Journal {
         return false;
     }
 
+    @GuardedBy("writeLock")
     private boolean tryAppend(JournalFile target, ByteBuffer frame, List<SegmentFlush> entries) {
         try {
             int bytes = target.append(frame, contents.nextSequence());
@@ -245,11 +263,13 @@ public final class Journal {
                 .isPresent();
     }
 
+    @GuardedBy("checkpointLock")
     private void flushOldestSegment() {
         contents.beginFlush().flushJournaled();
         contents.onFlushed();
     }
 
+    @GuardedBy("checkpointLock")
     private void storeNeededFrames(JournalFile current) {
         roundsSinceFileWrite = 0;
         checkpointWrittenBytes = contents.writtenBytes();

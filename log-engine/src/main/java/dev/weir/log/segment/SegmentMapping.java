@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.segment;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.LogException;
 
 import org.jspecify.annotations.Nullable;
@@ -26,7 +28,9 @@ final class SegmentMapping {
     private volatile boolean isRead;
     // Whether the segment was read since the last call of dropUnused().
     private volatile boolean isUsed;
-    private boolean retired; // Guarded by this.
+
+    @GuardedBy("this")
+    private boolean retired;
 
     SegmentMapping(LogSegment segment, SegmentContext context) {
         this.segment = segment;
@@ -91,6 +95,7 @@ final class SegmentMapping {
         }
     }
 
+    @GuardedBy("this")
     private void replace(@Nullable MappedRegion next) {
         var before = region;
         region = next;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.segment;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.LogException;
 import dev.weir.log.disk.DiskFile;
 
@@ -54,8 +56,12 @@ final class SegmentPreallocator {
     // No step starts before appends reach this position. It is the backoff after an unsuccessful
     // step.
     private volatile long resumePosition;
-    private boolean takenOver; // Guarded by lock.
-    private boolean stopped; // Guarded by lock.
+
+    @GuardedBy("lock")
+    private boolean takenOver;
+
+    @GuardedBy("lock")
+    private boolean stopped;
 
     /// @param limitBytes the file size beyond which nothing is preallocated
     /// @param onGrown called on the background thread after each step that extended the file

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.watch;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageWatchEvent.DropReason;
@@ -23,13 +25,19 @@ public final class ImagePublisher implements AutoCloseable {
 
     private volatile ClusterImage image = ClusterImage.EMPTY;
 
-    /// Guards the collections, and ensures that a listener receives its initial image before any
-    /// change.
+    /// Held while listeners run, so that each receives its initial image before any change.
     private final Object lock = new Object();
 
+    @GuardedBy("lock")
     private final List<ImageListener> listeners = new ArrayList<>();
+
+    @GuardedBy("lock")
     private final List<QueuedImageWatch> watches = new ArrayList<>();
+
+    @GuardedBy("lock")
     private final PriorityQueue<Waiter> waiters = new PriorityQueue<>();
+
+    @GuardedBy("lock")
     private boolean isClosed;
 
     /// Returns the latest image.
@@ -142,6 +150,7 @@ public final class ImagePublisher implements AutoCloseable {
                         waiter.future().completeExceptionally(new CancellationException("closed")));
     }
 
+    @GuardedBy("lock")
     private List<Waiter> waitersServedBy(ClusterImage newest) {
         var served = new ArrayList<Waiter>();
         for (var next = waiters.peek();

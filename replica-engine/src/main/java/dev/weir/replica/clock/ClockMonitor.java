@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.clock;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.replica.clock.core.ClockAnomaly;
 import dev.weir.replica.clock.core.ClockAnomalyDetector;
 
@@ -23,8 +25,10 @@ public final class ClockMonitor {
     private final LongSupplier wallMs;
     private final LongSupplier monotonicMs;
 
-    // Both guarded by this.
+    @GuardedBy("this")
     private final ClockAnomalyDetector detector;
+
+    @GuardedBy("this")
     private Optional<ClockAnomaly> anomaly = Optional.empty();
 
     /// @param lastWallMs the last trusted wall-clock time before this start of the node; empty if

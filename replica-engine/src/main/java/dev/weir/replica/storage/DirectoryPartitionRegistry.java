@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
@@ -18,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -66,8 +69,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     private final ConcurrentHashMap<TopicIdPartition, Partition> open = new ConcurrentHashMap<>();
 
-    /// The last applied assignment of each partition, used to detect changes. Guarded by
-    /// `applyLock`.
+    /// The last applied assignment of each partition, used to detect changes.
+    @GuardedBy("applyLock")
     private final HashMap<TopicIdPartition, ReplicaAssignmentChange.Assigned> assigned =
             new HashMap<>();
 
@@ -85,10 +88,12 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private final ConcurrentHashMap<TopicIdPartition, RecoveryMode> corrupt =
             new ConcurrentHashMap<>();
 
-    /// Offline partitions to open once this node is not their leader. Guarded by `applyLock`.
+    /// Offline partitions to open once this node is not their leader.
+    @GuardedBy("applyLock")
     private final Set<TopicIdPartition> awaitingResignation = new HashSet<>();
 
-    /// Used only while `applyLock` is held, also by the threads that open logs for its holder.
+    /// Its calls for one partition do not overlap: they happen while metadata is applied or a
+    /// partition is reopened. A lazy open is the exception, but its partition is never tracked.
     private final InitialCopyTracker initialCopies;
 
     private final QuarantineManager quarantine;
@@ -118,7 +123,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     private volatile boolean hasAppliedImage;
 
-    /// The partitions that had files when the first image was applied. Guarded by `applyLock`.
+    /// The partitions that had files when the first image was applied.
+    @GuardedBy("applyLock")
     private Set<TopicIdPartition> filesAtStart = Set.of();
 
     /// Whether any log has failed to open.
@@ -195,6 +201,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
     }
 
+    @GuardedBy("applyLock")
     private void apply(List<ReplicaAssignmentChange> changes) {
         // Post-failure recovery runs only for the first image, which lists all partitions. A later
         // failure is recovered after the next restart.
@@ -209,19 +216,14 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             }
         }
         hasAppliedImage = true;
-        var opened =
-                changes.stream()
-                        .flatMap(
-                                change ->
-                                        apply(change, unverified)
-                                                .map(opening -> afterRemoval(change.id(), opening))
-                                                .stream())
-                        .map(
-                                activation ->
-                                        unverified
-                                                ? activation
-                                                : activation.thenApply(Activation::runNow))
-                        .toList();
+        var opened = new ArrayList<CompletableFuture<Activation>>();
+        for (var change : changes) {
+            var opening = apply(change, unverified);
+            if (opening.isPresent()) {
+                var activation = afterRemoval(change.id(), opening.get());
+                opened.add(unverified ? activation : activation.thenApply(Activation::runNow));
+            }
+        }
         opened.forEach(CompletableFuture::join);
         if (unverified) {
             // Clear the marker before acknowledging any write, because a second post-failure
@@ -285,6 +287,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     ///
     /// @return the remaining work, which may block on the disk and must finish before the image
     ///   counts as applied
+    @GuardedBy("applyLock")
     private Optional<Supplier<Activation>> apply(
             ReplicaAssignmentChange change, boolean unverified) {
         return switch (change) {
@@ -297,6 +300,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         };
     }
 
+    @GuardedBy("applyLock")
     private Optional<Supplier<Activation>> assign(
             ReplicaAssignmentChange.Assigned next, boolean unverified) {
         var id = next.id();
@@ -328,6 +332,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     }
 
     /// Makes the pending requests of a removed replica fail with the new leader as a hint.
+    @GuardedBy("applyLock")
     private void redirectRequests(TopicIdPartition id, PartitionAssignment successor) {
         var last = assigned.get(id);
         if (last != null && open.get(id) instanceof LocalPartition partition) {
@@ -335,6 +340,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
     }
 
+    @GuardedBy("applyLock")
     private void unassign(TopicIdPartition id) {
         assigned.remove(id);
         initialCopies.onRemoved(id);
@@ -350,11 +356,13 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         return !quarantine.protects(id) && (isBeingRemoved(id) || !strays.mayHaveFiles(id));
     }
 
+    @GuardedBy("applyLock")
     private boolean mayOpenLazily(ReplicaAssignmentChange.Assigned next) {
         return assigned.size() > EAGER_OPEN_LIMIT
                 && LazyPartition.mayOpenLazily(next, context.identity().nodeId());
     }
 
+    @GuardedBy("applyLock")
     private LazyPartition lazy(ReplicaAssignmentChange.Assigned next) {
         return new LazyPartition(
                 next,
@@ -528,6 +536,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
     }
 
+    @GuardedBy("applyLock")
     private Optional<Supplier<Activation>> maybeReopen(ReplicaAssignmentChange.Assigned next) {
         var mode = corrupt.get(next.id());
         int nodeId = context.identity().nodeId();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.disk.Disk;
 
@@ -33,9 +35,13 @@ final class ExtraDirectoriesFile {
     private final Disk disk;
     private final Path main;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final TreeMap<UUID, Path> paths = new TreeMap<>();
+
+    @GuardedBy("this")
     private final TreeSet<UUID> failed = new TreeSet<>();
+
+    @GuardedBy("this")
     private String written;
 
     /// Reads the file. A missing file means that there are no known extra directories.
@@ -47,9 +53,12 @@ final class ExtraDirectoriesFile {
         this.main = main;
         var bytes = CheckpointFile.readBytes(disk, file(), MAX_BYTES).orElse(new byte[0]);
         written = new String(bytes, StandardCharsets.UTF_8);
-        written.lines().forEach(this::read);
+        for (var line : written.lines().toList()) {
+            read(line);
+        }
     }
 
+    @GuardedBy("this")
     private void read(String line) {
         var separator = Math.max(0, line.indexOf(' '));
         var rest = line.substring(separator).strip();
@@ -92,6 +101,7 @@ final class ExtraDirectoriesFile {
         write();
     }
 
+    @GuardedBy("this")
     private void write() {
         var text = new StringBuilder();
         paths.forEach(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.replica.core.FlushActivity;
 
 import java.util.ArrayDeque;
@@ -21,7 +23,8 @@ public final class FlushLatencyTracker {
     private volatile LongConsumer observer = _ -> {};
 
     /// The slow flushes that ended within the window, in the order of their ends. Each flush thread
-    /// adds at most 500. Guarded by itself.
+    /// adds at most 500.
+    @GuardedBy("itself")
     private final ArrayDeque<SlowFlush> recent = new ArrayDeque<>();
 
     private final LongSupplier clockNs;
@@ -65,6 +68,7 @@ public final class FlushLatencyTracker {
     }
 
     /// Returns for how long within the window at least one slow flush was running.
+    @GuardedBy("recent")
     private long busyNs(long nowNs) {
         long busyNs = 0;
         long countedAgeNs = 0;
@@ -92,6 +96,7 @@ public final class FlushLatencyTracker {
         }
     }
 
+    @GuardedBy("recent")
     private void expire(long nowNs) {
         while (!recent.isEmpty() && nowNs - recent.getFirst().endNs >= WINDOW_NS) {
             recent.removeFirst();

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.segment.SegmentInfo;
@@ -48,8 +50,12 @@ final class LazyPartition implements Partition {
     private final int nodeId;
     private final boolean hasFiles;
     private final Consumer<LazyPartition> opener;
-    private final ArrayDeque<Consumer<Partition>> waiting = new ArrayDeque<>(0); // guarded by this
-    private State state = State.UNOPENED; // guarded by this
+
+    @GuardedBy("this")
+    private final ArrayDeque<Consumer<Partition>> waiting = new ArrayDeque<>(0);
+
+    @GuardedBy("this")
+    private State state = State.UNOPENED;
 
     /// Completed while holding this object's monitor.
     private final CompletableFuture<Partition> delegate = new CompletableFuture<>();
@@ -262,9 +268,14 @@ final class LazyPartition implements Partition {
     /// A fetch that can be cancelled before the partition is open.
     private static final class DeferredFetch implements PendingFetch {
 
-        private boolean isCancelled; // guarded by this
-        private @Nullable PendingFetch started; // guarded by this
-        private boolean isStarting; // guarded by this
+        @GuardedBy("this")
+        private boolean isCancelled;
+
+        @GuardedBy("this")
+        private @Nullable PendingFetch started;
+
+        @GuardedBy("this")
+        private boolean isStarting;
 
         synchronized void begin(Partition partition, FetchParams command, FetchListener listener) {
             if (!isCancelled) {

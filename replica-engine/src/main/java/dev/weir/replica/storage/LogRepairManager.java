@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
@@ -52,7 +54,8 @@ final class LogRepairManager implements AutoCloseable {
     private final ExecutorService executor = StorageExecutors.elasticPool("repair", 1);
     private final Set<LocalPartition> restoring = ConcurrentHashMap.newKeySet();
 
-    /// The last scans, oldest first. Guarded by itself.
+    /// The last scans, oldest first.
+    @GuardedBy("itself")
     private final LinkedHashMap<TopicIdPartition, List<SalvageableLog>> scans =
             new LinkedHashMap<>();
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.group;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.api.v1.DeliveryResult;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
@@ -28,10 +30,16 @@ final class ConsumeResults {
 
     private final Supplier<ResultCommitter> newCommitter;
 
-    // Guarded by `this`.
+    @GuardedBy("this")
     private @Nullable ResultCommitter committer;
+
+    @GuardedBy("this")
     private @Nullable ApiError failure;
+
+    @GuardedBy("this")
     private boolean usesProcessed;
+
+    @GuardedBy("this")
     private long lastResultId;
 
     ConsumeResults(Supplier<ResultCommitter> newCommitter) {

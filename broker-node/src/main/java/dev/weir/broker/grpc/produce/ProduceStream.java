@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.produce;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.rpc.Status;
 
 import dev.weir.api.v1.Acks;
@@ -44,8 +45,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// reading and HTTP/2 flow control applies backpressure. A request that exceeds the credit is
 /// rejected. The stream also stops reading while the client exceeds its quota.
 ///
-/// Inbound events arrive one at a time, and responses complete on any thread. The counters are
-/// guarded by `this`, and no callback runs while the lock is held.
+/// Inbound events arrive one at a time, and responses complete on any thread. No callback runs
+/// while the lock is held.
 final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamRegistry.Stream {
 
     private static final int UNSET = -1;
@@ -62,11 +63,23 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
 
     private final ProduceStreamThrottle throttle;
     private final AtomicBoolean closed = new AtomicBoolean();
+
+    @GuardedBy("this")
     private long creditBytes;
+
+    @GuardedBy("this")
     private long pendingCreditBytes;
+
+    @GuardedBy("this")
     private int pendingResponses;
+
+    @GuardedBy("this")
     private boolean inboundPaused;
+
+    @GuardedBy("this")
     private boolean halfClosed;
+
+    @GuardedBy("this")
     private boolean stopping;
 
     ProduceStream(
@@ -335,6 +348,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         }
     }
 
+    @GuardedBy("this")
     private boolean canReadMore() {
         return !halfClosed && !stopping && pendingResponses < ApiLimits.MAX_PENDING_REQUESTS;
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.produce;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.limits.Throttle;
 import dev.weir.mailbox.StreamTimer;
@@ -24,8 +26,10 @@ final class ProduceStreamThrottle {
     private final IntConsumer notify;
     private final Runnable onResume = this::requestNext;
 
-    // Guarded by `this`.
+    @GuardedBy("this")
     private boolean isNoticeScheduled;
+
+    @GuardedBy("this")
     private boolean wasThrottled;
 
     /// @param read requests one message from the client

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.records;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.security.Principal;
 
 import org.jspecify.annotations.Nullable;
@@ -29,8 +31,12 @@ final class FetchSessionCache {
     private final int maxSessions;
     private final int maxPartitions;
     private final LongSupplier clock;
-    private final Map<Integer, Entry> entries = new HashMap<>(); // guarded by this
-    private long partitions; // guarded by this
+
+    @GuardedBy("this")
+    private final Map<Integer, Entry> entries = new HashMap<>();
+
+    @GuardedBy("this")
+    private long partitions;
 
     /// A cached session with its id and next expected epoch.
     static final class Entry {
@@ -106,6 +112,7 @@ final class FetchSessionCache {
     /// Evicts the least recently used session if it has been idle long enough, even if the cache is
     /// not full. Its client may be gone, and its pending reads occupy the limited waiter slots of
     /// replicas.
+    @GuardedBy("this")
     private void evict() {
         var oldest =
                 entries.values().stream()
@@ -150,6 +157,7 @@ final class FetchSessionCache {
         return true;
     }
 
+    @GuardedBy("this")
     private void setPartitions(Entry entry, int count) {
         partitions += count - entry.partitions;
         entry.partitions = count;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.wire;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.api.internal.v1.SendMessagesResponse;
 import dev.weir.api.internal.v1.TransactionCoordinatorServiceGrpc;
 import dev.weir.api.internal.v1.TransactionEnvelope;
@@ -82,9 +84,13 @@ public final class TransactionLinks implements AutoCloseable {
         private final long openedAtMs = clockMs.getAsLong();
         private volatile boolean hasEnded;
 
-        // Guarded by this.
+        @GuardedBy("this")
         private final List<TransactionEnvelope> queued = new ArrayList<>();
+
+        @GuardedBy("this")
         private int queuedBytes;
+
+        @GuardedBy("this")
         private @Nullable ClientCallStreamObserver<TransactionEnvelopes> stream;
 
         Link(int nodeId) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum.peer;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.metadata.quorum.peer.QuorumTls.Refusal;
 
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
@@ -61,7 +63,8 @@ final class QuorumTlsAcceptor implements InternalProtocolNegotiator.ProtocolNego
     private final InternalProtocolNegotiator.ProtocolNegotiator http2 =
             InternalProtocolNegotiators.serverPlaintext();
 
-    /// The unfinished handshakes, oldest first. Guarded by itself.
+    /// The unfinished handshakes, oldest first.
+    @GuardedBy("itself")
     private final Map<ChannelHandlerContext, InetAddress> pending = new LinkedHashMap<>();
 
     /// Runs the cryptography of handshakes, which must not delay Raft's heartbeats on the event

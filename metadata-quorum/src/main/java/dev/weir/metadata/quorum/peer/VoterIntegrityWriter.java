@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum.peer;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.metadata.quorum.peer.core.VoterIntegrityState;
 
 import java.util.concurrent.TimeUnit;
@@ -17,7 +19,7 @@ final class VoterIntegrityWriter implements AutoCloseable {
     private final ReentrantLock lock = new ReentrantLock();
     private volatile VoterIntegrityState persisted;
 
-    /// Guarded by `lock`.
+    @GuardedBy("lock")
     private boolean isClosed;
 
     /// Creates the writer.
