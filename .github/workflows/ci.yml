@@ -1,0 +1,118 @@
+# Runs .ci/run for each change. Every night and on demand, it runs all shards and measures the coverage instead.
+# "Test tiers" in CONTRIBUTING.md explains the tiers and the shards.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+# A pull request cancels its previous run. Runs on main are never cancelled, because each one covers another shard.
+concurrency:
+  group: ${{ github.workflow }}-${{ github.event.pull_request.number || github.run_id }}
+  cancel-in-progress: true
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 120 || 330 }}
+    env:
+      # Enables the part of TransactionalUpgradeIT that downloads franz-go from Go's module proxy.
+      WEIR_TEST_FRANZ_GO: "true"
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          # The number of commits selects the shard, and the shard "upgrade" builds an earlier commit.
+          fetch-depth: 0
+          persist-credentials: false
+      # Only this job uses the cache. The other jobs need fewer artifacts, and would store an incomplete one.
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: "25"
+          cache: maven
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: "24"
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: "1.25"
+          cache: false
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          init-shell: none
+          generate-run-shell: false
+          post-cleanup: none
+      - name: Share the Maven cache with root
+        run: |
+          sudo mkdir -p /root/.m2
+          sudo mount --bind ~/.m2 /root/.m2
+      # Shards need root, because they install packages and create network namespaces and loop devices.
+      - name: Run the checks and one shard
+        if: github.event_name == 'push' || github.event_name == 'pull_request'
+        run: sudo --preserve-env=JAVA_HOME,WEIR_TEST_FRANZ_GO env "PATH=$PATH" .ci/run
+      - name: Run the checks and all shards
+        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+        run: sudo --preserve-env=JAVA_HOME,WEIR_TEST_FRANZ_GO env "PATH=$PATH" .ci/run all
+      - name: Restore the ownership of the cache and the reports
+        if: always()
+        run: sudo chown -R "$(id -u):$(id -g)" ~/.m2 .
+      - name: Upload the test reports
+        if: failure()
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: test-reports
+          path: |
+            */target/*-reports/
+            examples/*/target/*-reports/
+          retention-days: 14
+
+  coverage:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: "25"
+      - name: Run the default tests with JaCoCo
+        run: ./mvnw -B -ntp verify -Pcoverage
+      - name: Upload the coverage report
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: coverage
+          path: "*/target/site/jacoco*/"
+          if-no-files-found: error
+          retention-days: 14
+
+  vulnerabilities:
+    # A newly published vulnerability must not block unrelated pull requests.
+    if: github.event_name != 'pull_request'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: "25"
+      - name: Build the SBOM
+        run: ./mvnw -B -ntp -Dmaven.test.skip -pl broker-node -am package
+      - name: Scan the SBOM with Grype
+        uses: anchore/scan-action@e1165082ffb1fe366ebaf02d8526e7c4989ea9d2 # v7.4.0
+        with:
+          sbom: broker-node/target/weir.sbom.json
+          severity-cutoff: high
+          output-format: table
