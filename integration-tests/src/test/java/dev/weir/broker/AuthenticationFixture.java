@@ -26,15 +26,12 @@ import dev.weir.api.v1.QuotaAlteration;
 import dev.weir.api.v1.QuotaEntity;
 import dev.weir.api.v1.SecurityServiceGrpc;
 import dev.weir.api.v1.SetPasswordRequest;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.testkit.FreePorts;
 
-import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
-import io.grpc.TlsChannelCredentials;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -52,11 +49,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 
-/// Runs nodes with `tls.dir` and a token issuer, and creates the credentials of their clients.
-/// Every user may do everything, so only authentication can refuse a request.
+/// Configures a [TestCluster] with TLS and a token issuer, and creates the credentials of its
+/// clients. Every user may do everything, so only authentication can refuse a request.
 public final class AuthenticationFixture implements AutoCloseable {
 
     public static final String PASSWORD = "correct,=:hörse";
@@ -67,72 +64,64 @@ public final class AuthenticationFixture implements AutoCloseable {
     private final TestCertificates certificates = new TestCertificates();
     private final ECKey issuerKey;
     private final Set<Principal> authorized = ConcurrentHashMap.newKeySet();
-    private final List<ManagedChannel> channels = new CopyOnWriteArrayList<>();
-    private final Map<String, String> settings = new HashMap<>();
-    private BrokerNode node;
-    private ManagedChannel admin;
-    private Runnable stop = () -> {};
+    private final TestCluster cluster;
+    private final TestNode node;
+    private final ManagedChannel admin;
 
-    private AuthenticationFixture(Path directory, Map<String, String> overrides) throws Exception {
+    private AuthenticationFixture(
+            Path directory, int nodeCount, IntFunction<Map<String, String>> overrides)
+            throws Exception {
         this.directory = directory;
         issuerKey = new ECKeyGenerator(Curve.P_256).keyID("1").generate();
         var keys =
                 Files.writeString(directory.resolve("keys.json"), new JWKSet(issuerKey).toString());
+        cluster =
+                TestCluster.builder(directory)
+                        .nodes(nodeCount)
+                        .tls(certificates)
+                        .settings(id -> settings(keys, overrides.apply(id)))
+                        .authorizer(this::authorize)
+                        .start();
+        node = cluster.member(1);
+        admin = node.channel();
+        allowEverything();
+    }
+
+    private static Map<String, String> settings(Path keys, Map<String, String> overrides) {
+        var settings = new HashMap<String, String>();
         settings.put("sasl.oauthbearer.jwks.endpoint.url", keys.toUri().toString());
         settings.put("sasl.oauthbearer.expected.issuer", ISSUER);
         settings.put("sasl.oauthbearer.expected.audience", "weir");
         settings.put("sasl.oauthbearer.clock.skew.seconds", "0");
         settings.put("connection.failed.authentication.delay.ms", "1");
         settings.putAll(overrides);
+        return settings;
     }
 
     /// Starts one node.
     public static AuthenticationFixture startNode(Path directory, Map<String, String> overrides)
             throws Exception {
-        var fixture = new AuthenticationFixture(directory, overrides);
-        var settings = TestNode.settings(directory, UUID.randomUUID());
-        settings.putAll(fixture.settingsOf(1));
-        var config = BrokerConfig.of(settings);
-        TestNode.format(config);
-        var node = BrokerNode.launch(config, (_, _) -> {}, Authenticator.NONE, fixture::authorize);
-        node.awaitReady();
-        return fixture.use(node, node::close);
+        return new AuthenticationFixture(directory, 1, _ -> overrides);
     }
 
     /// Starts three nodes. Clients connect to the first one, which is a Kafka gateway.
     public static AuthenticationFixture startGateway(Path directory, Map<String, String> overrides)
             throws Exception {
-        var fixture = new AuthenticationFixture(directory, overrides);
-        var address = "127.0.0.1:" + TestNode.freePort();
-        var cluster =
-                ThreeNodeCluster.format(
-                        directory,
-                        id -> {
-                            var settings = fixture.settingsOf(id);
-                            settings.put("kafka.advertised.address", address);
-                            if (id == 1) {
-                                settings.put("listen.address", address);
-                            }
-                            return settings;
-                        },
-                        "127.0.0.1");
-        cluster.useAuthorizer(fixture::authorize);
-        cluster.startAll();
-        return fixture.use(cluster.node(1), cluster::close);
+        var address = "127.0.0.1:" + FreePorts.next();
+        return new AuthenticationFixture(
+                directory,
+                3,
+                id -> {
+                    var settings = new HashMap<>(overrides);
+                    settings.put("kafka.advertised.address", address);
+                    if (id == 1) {
+                        settings.put("listen.address", address);
+                    }
+                    return settings;
+                });
     }
 
-    private Map<String, String> settingsOf(int nodeId) {
-        var all = new HashMap<>(settings);
-        all.put(
-                "tls.dir",
-                certificates.node(directory.resolve("tls-" + nodeId), nodeId).toString());
-        return all;
-    }
-
-    private AuthenticationFixture use(BrokerNode started, Runnable closer) throws IOException {
-        node = started;
-        stop = closer;
-        admin = channel(certificates.superUser(directory.resolve("admin")));
+    private void allowEverything() {
         var acls = CreateAclsRequest.newBuilder();
         Map.of(
                         AclResourceType.ACL_RESOURCE_TYPE_TOPIC,
@@ -152,7 +141,6 @@ public final class AuthenticationFixture implements AutoCloseable {
                                         .setOperation(AclOperation.ACL_OPERATION_ALL)
                                         .setPermission(AclPermission.ACL_PERMISSION_ALLOW));
         var _ = SecurityServiceGrpc.newBlockingStub(admin).createAcls(acls.build());
-        return this;
     }
 
     private boolean authorize(RequestContext caller, Authorizer.Action action) {
@@ -170,12 +158,13 @@ public final class AuthenticationFixture implements AutoCloseable {
     }
 
     public int port() {
-        return node.port();
+        return node.node().port();
     }
 
     /// Returns the sum of the node's series whose names and labels contain all of `parts`.
     public double metric(String... parts) {
-        return node.scrapeMetrics()
+        return node.node()
+                .scrapeMetrics()
                 .lines()
                 .filter(line -> !line.startsWith("#") && Stream.of(parts).allMatch(line::contains))
                 .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
@@ -260,17 +249,8 @@ public final class AuthenticationFixture implements AutoCloseable {
     }
 
     /// Opens a channel, which is closed with the fixture.
-    public ManagedChannel channel(Path profile) throws IOException {
-        var credentials =
-                TlsChannelCredentials.newBuilder().trustManager(profile.resolve("ca.crt").toFile());
-        if (Files.exists(profile.resolve("tls.crt"))) {
-            credentials.keyManager(
-                    profile.resolve("tls.crt").toFile(), profile.resolve("tls.key").toFile());
-        }
-        var channel =
-                Grpc.newChannelBuilderForAddress("127.0.0.1", port(), credentials.build()).build();
-        channels.add(channel);
-        return channel;
+    public ManagedChannel channel(Path profile) {
+        return node.connect(profile);
     }
 
     public Socket socket(Path profile) throws IOException {
@@ -289,24 +269,13 @@ public final class AuthenticationFixture implements AutoCloseable {
     }
 
     /// Returns the settings of a Kafka client that uses TLS without SASL.
-    public Map<String, Object> kafkaConfig(Path profile) throws IOException {
-        var config = new HashMap<String, Object>();
-        config.put("bootstrap.servers", "127.0.0.1:" + port());
-        config.put("security.protocol", "SSL");
-        config.put("ssl.truststore.type", "PEM");
-        config.put("ssl.truststore.certificates", certificates.authorityPem());
-        if (Files.exists(profile.resolve("tls.crt"))) {
-            config.put("ssl.keystore.type", "PEM");
-            config.put(
-                    "ssl.keystore.certificate.chain", Files.readString(profile.resolve("tls.crt")));
-            config.put("ssl.keystore.key", Files.readString(profile.resolve("tls.key")));
-        }
-        return config;
+    public Map<String, Object> kafkaConfig(Path profile) {
+        return KafkaTlsSettings.of(node.address(), profile);
     }
 
     /// Returns the settings of a Kafka client that logs in with SCRAM or PLAIN.
     public Map<String, Object> kafkaConfig(
-            Path profile, String mechanism, String user, String password) throws IOException {
+            Path profile, String mechanism, String user, String password) {
         var module =
                 mechanism.equals("PLAIN") ? "plain.PlainLoginModule" : "scram.ScramLoginModule";
         var config = kafkaConfig(profile);
@@ -321,7 +290,6 @@ public final class AuthenticationFixture implements AutoCloseable {
 
     @Override
     public void close() {
-        channels.forEach(ManagedChannel::shutdownNow);
-        stop.run();
+        cluster.close();
     }
 }

@@ -35,8 +35,8 @@ class BrokerNodeStartTest {
 
     @Test
     void rejectsDirectoryInUseByAnotherNode() {
-        try (var first = TestNode.start(directory, Map.of())) {
-            var settings = TestNode.settings(directory, first.config().clusterId());
+        try (var first = TestCluster.singleNode(directory)) {
+            var settings = TestNodeSettings.ofSingleNode(directory, first.config().clusterId());
 
             assertStartFails(settings).hasMessageContaining("another process");
         }
@@ -44,23 +44,23 @@ class BrokerNodeStartTest {
 
     @Test
     void rejectsUnformattedDirectory() {
-        assertStartFails(TestNode.settings(directory, UUID.randomUUID()))
+        assertStartFails(TestNodeSettings.ofSingleNode(directory, UUID.randomUUID()))
                 .hasMessageContaining("weir format");
     }
 
     @Test
     void rejectsDirectoryOfAnotherCluster() {
-        TestNode.format(BrokerConfig.of(TestNode.settings(directory, UUID.randomUUID())));
+        TestNodeSettings.format(BrokerConfig.of(TestNodeSettings.ofSingleNode(directory, UUID.randomUUID())));
         var other = UUID.randomUUID();
 
-        assertStartFails(TestNode.settings(directory, other))
+        assertStartFails(TestNodeSettings.ofSingleNode(directory, other))
                 .hasMessageContaining(other.toString());
     }
 
     @Test
     void rejectsWipedQuorumDirectory() throws IOException {
-        var settings = TestNode.settings(directory, UUID.randomUUID());
-        TestNode.format(BrokerConfig.of(settings));
+        var settings = TestNodeSettings.ofSingleNode(directory, UUID.randomUUID());
+        TestNodeSettings.format(BrokerConfig.of(settings));
         try (var files = Files.walk(BrokerConfig.of(settings).metadataDir())) {
             for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
@@ -73,8 +73,8 @@ class BrokerNodeStartTest {
     @ParameterizedTest
     @ValueSource(strings = {"listen", "internal.listen", "quorum.listen", "metrics"})
     void reportsListenAddressOfAnotherHost(String listener) {
-        var settings = TestNode.settings(directory, UUID.randomUUID());
-        TestNode.format(BrokerConfig.of(settings));
+        var settings = TestNodeSettings.ofSingleNode(directory, UUID.randomUUID());
+        TestNodeSettings.format(BrokerConfig.of(settings));
         settings.put("insecure.listeners", "true");
         settings.put(listener + ".address", "203.0.113.7:9400");
 
@@ -86,9 +86,9 @@ class BrokerNodeStartTest {
 
     @Test
     void failsIfPortIsInUse() throws IOException {
-        var settings = TestNode.settings(directory, UUID.randomUUID());
+        var settings = TestNodeSettings.ofSingleNode(directory, UUID.randomUUID());
         var config = BrokerConfig.of(settings);
-        TestNode.format(config);
+        TestNodeSettings.format(config);
         int port = config.listenAddress().port();
         try (var _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
             assertStartFails(settings)
@@ -117,7 +117,7 @@ class BrokerNodeStartTest {
                 .containsEntry("message.timestamp.after.max.ms", "0");
         minimums.remove("node.id");
 
-        try (var node = TestNode.start(directory, minimums)) {
+        try (var node = TestCluster.singleNode(directory, minimums)) {
             assertThat(node.halts()).isEmpty();
         }
     }

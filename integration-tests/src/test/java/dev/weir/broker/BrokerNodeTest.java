@@ -21,14 +21,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
-import java.util.Map;
 
 /// A smoke test that writes to a single node over gRPC, restarts it and reads the record back.
 class BrokerNodeTest {
 
     @Test
     void acknowledgedRecordsSurviveRestart(@TempDir Path directory) {
-        try (var node = TestNode.start(directory, Map.of())) {
+        try (var node = TestCluster.singleNode(directory)) {
             var topic = TopicRef.newBuilder().setName("events").build();
             AdminServiceGrpc.newBlockingStub(node.channel())
                     .createTopic(

@@ -29,7 +29,7 @@ class DuplicateNodeTest {
 
     @BeforeEach
     void startController() {
-        controller = TestNode.start(directory.resolve("controller"), Map.of());
+        controller = TestCluster.singleNode(directory.resolve("controller"));
     }
 
     @AfterEach
@@ -116,13 +116,13 @@ class DuplicateNodeTest {
 
     private BrokerConfig formatted(int nodeId, String name, Map<String, String> overrides) {
         var config = broker(nodeId, name, overrides);
-        TestNode.format(config);
+        TestNodeSettings.format(config);
         return config;
     }
 
     private BrokerConfig broker(int nodeId, String name, Map<String, String> overrides) {
         UUID clusterId = controller.config().clusterId();
-        var settings = TestNode.settings(directory.resolve(name), clusterId);
+        var settings = TestNodeSettings.ofSingleNode(directory.resolve(name), clusterId);
         settings.remove("quorum.voters");
         settings.put("node.id", String.valueOf(nodeId));
         settings.put("cluster.bootstrap", controller.config().internalListenAddress().toString());

@@ -85,7 +85,7 @@ class SecureClientTest {
         issuerKey = new ECKeyGenerator(Curve.P_256).generate();
         var keys = Files.writeString(shared.resolve("jwks"), new JWKSet(issuerKey).toString());
         node =
-                TestNode.start(
+                TestCluster.singleNode(
                         shared,
                         Map.of(
                                 "tls.dir", AUTHORITY.node(shared.resolve("tls"), 1).toString(),

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 
 /// Tests clients whose only bootstrap node is also the leader of the only partition that they use.
 class SingleBootstrapFailoverTest {
@@ -28,7 +27,7 @@ class SingleBootstrapFailoverTest {
 
     @Test
     void clientsContinueAfterThatNodeStops(@TempDir Path directory) {
-        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
+        try (var cluster = TestCluster.ofThree(directory)) {
             cluster.createTopic("orders", 1);
             cluster.awaitMetadataSync();
             int leader;
@@ -62,7 +61,7 @@ class SingleBootstrapFailoverTest {
         }
     }
 
-    private static WeirClient connect(ThreeNodeCluster cluster, int nodeId) {
+    private static WeirClient connect(TestCluster cluster, int nodeId) {
         return WeirClient.connect("127.0.0.1:" + cluster.node(nodeId).port());
     }
 }

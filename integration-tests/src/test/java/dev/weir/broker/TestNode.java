@@ -1,156 +1,144 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import static dev.weir.testkit.Await.await;
+
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
-import dev.weir.log.checkpoint.LogDirectoryIdentity;
-import dev.weir.log.disk.Disk;
-import dev.weir.metadata.quorum.MetadataQuorum;
-import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DirectoryOpener;
 
+import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.TlsChannelCredentials;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.Set;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 
-/// Runs a single-node cluster in the test's JVM, on loopback, and holds a gRPC channel to it.
+/// Starts and stops one node of a [TestCluster], and holds the gRPC channels to it. Thread-safe.
 public final class TestNode implements AutoCloseable {
 
-    /// The next port to try, relative to the start of the range. It only advances, because a port
-    /// that is free now may already be assigned to a node that has not bound it yet.
-    private static final AtomicInteger NEXT_PORT =
-            new AtomicInteger(ThreadLocalRandom.current().nextInt(10_000));
-
-    private final Map<String, String> settings;
+    private final TestCluster cluster;
+    private final Supplier<BrokerConfig> config;
+    private final Authenticator authenticator;
+    private final Authorizer authorizer;
     private final DirectoryOpener opener;
-    private final Set<Authorizer.Action> denied = ConcurrentHashMap.newKeySet();
-    private final ConcurrentLinkedQueue<String> halts = new ConcurrentLinkedQueue<>();
-    private BrokerNode node;
-    private ManagedChannel channel;
+    private final List<String> halts = new CopyOnWriteArrayList<>();
 
-    private TestNode(Map<String, String> settings, DirectoryOpener opener) {
-        this.settings = settings;
+    /// The channels that end when the node stops.
+    private final List<ManagedChannel> channels = new ArrayList<>();
+
+    private ManagedChannel defaultChannel;
+    private volatile BrokerNode node;
+    private volatile boolean isRunning;
+
+    /// @param config called at every start
+    TestNode(
+            TestCluster cluster,
+            Supplier<BrokerConfig> config,
+            Authenticator authenticator,
+            Authorizer authorizer,
+            DirectoryOpener opener) {
+        this.cluster = cluster;
+        this.config = config;
+        this.authenticator = authenticator;
+        this.authorizer = authorizer;
         this.opener = opener;
-        this.node = launch();
-        this.channel = connect();
     }
 
-    private BrokerNode launch() {
-        Authorizer authorizer = (_, action) -> !denied.contains(action);
-        var launched =
-                BrokerNode.launch(
-                        config(),
-                        (reason, _) -> halts.add(reason),
-                        Authenticator.NONE,
-                        authorizer,
-                        opener);
-        launched.awaitReady();
-        return launched;
+    /// Returns the configuration with which the node starts.
+    public BrokerConfig config() {
+        return config.get();
     }
 
-    /// Denies all users `READ` on a topic from now on.
+    /// Returns the node that was started last.
+    public BrokerNode node() {
+        return Objects.requireNonNull(node, "the node has never been started");
+    }
+
+    /// Returns the address of the client listener.
+    public String address() {
+        return "127.0.0.1:" + node().port();
+    }
+
+    /// Returns the default channel to the node, which has the administrator's certificate if the
+    /// cluster uses TLS. A restart replaces it.
+    public synchronized ManagedChannel channel() {
+        if (defaultChannel == null) {
+            defaultChannel =
+                    open(
+                            cluster.findAdminProfile()
+                                    .map(TestNode::credentials)
+                                    .orElseGet(InsecureChannelCredentials::create));
+        }
+        return defaultChannel;
+    }
+
+    /// Opens an additional plaintext channel, which ends when the node stops.
+    public ManagedChannel connect() {
+        return open(InsecureChannelCredentials.create());
+    }
+
+    /// Opens an additional TLS channel, which ends when the node stops. It presents the profile's
+    /// certificate if there is one.
+    public ManagedChannel connect(Path profile) {
+        return open(credentials(profile));
+    }
+
+    private synchronized ManagedChannel open(ChannelCredentials credentials) {
+        var channel =
+                Grpc.newChannelBuilderForAddress("127.0.0.1", node().port(), credentials).build();
+        channels.add(channel);
+        return channel;
+    }
+
+    private static ChannelCredentials credentials(Path profile) {
+        try {
+            var credentials =
+                    TlsChannelCredentials.newBuilder()
+                            .trustManager(profile.resolve("ca.crt").toFile());
+            if (Files.exists(profile.resolve("tls.crt"))) {
+                credentials.keyManager(
+                        profile.resolve("tls.crt").toFile(), profile.resolve("tls.key").toFile());
+            }
+            return credentials.build();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /// Denies all users `READ` on a topic from now on, on every node of the cluster.
     public void denyReads(String topic) {
-        denied.add(
+        cluster.deny(
                 new Authorizer.Action(
                         Authorizer.Operation.READ, new Authorizer.Resource.Topic(topic)));
     }
 
-    /// Formats a directory and starts a node on it.
+    /// Returns the reasons for which the node has asked to halt the process. The test process is
+    /// never halted.
+    public List<String> halts() {
+        return List.copyOf(halts);
+    }
+
+    /// Waits until the node asks to halt, and shuts it down.
     ///
-    /// @param overrides settings that are added to the generated addresses and directories, or
-    ///   replace them
-    public static TestNode start(Path directory, Map<String, String> overrides) {
-        var settings = settings(directory, UUID.randomUUID());
-        settings.putAll(overrides);
-        format(BrokerConfig.of(settings));
-        return new TestNode(settings, DataDirectory::open);
-    }
-
-    /// Starts a node that stores its partitions on `disk`. The metadata stays on the real file
-    /// system.
-    ///
-    /// @param overrides settings that are added to the generated addresses and directories, or
-    ///   replace them
-    public static TestNode startOn(Disk disk, Path directory, Map<String, String> overrides) {
-        var settings = settings(directory, UUID.randomUUID());
-        settings.put("metadata.dir", directory.resolve("metadata").toString());
-        settings.putAll(overrides);
-        if (overrides.containsKey("cluster.bootstrap")) {
-            // The node joins another node's cluster.
-            settings.remove("quorum.voters");
-        }
-        var config = BrokerConfig.of(settings);
-        MetadataQuorum.format(config.metadataDir(), config.clusterId(), config.nodeId());
-        TestDataDirectories.format(disk, config.dataDir(), config.clusterId(), config.nodeId());
-        return new TestNode(
-                settings,
-                (directoryConfig, ports, incarnation) ->
-                        TestDataDirectories.open(directoryConfig, disk, ports, incarnation));
-    }
-
-    /// Returns the settings of a single node that listens on free ports.
-    public static Map<String, String> settings(Path directory, UUID clusterId) {
-        int listen = freePort();
-        int quorum = freePort();
-        var settings = new LinkedHashMap<String, String>();
-        settings.put("cluster.id", clusterId.toString());
-        settings.put("node.id", "1");
-        settings.put("data.dir", directory.resolve("data").toString());
-        settings.put("listen.address", "127.0.0.1:" + listen);
-        settings.put("console.enable", "false");
-        settings.put("internal.listen.address", "127.0.0.1:" + freePort());
-        settings.put("quorum.listen.address", "127.0.0.1:" + quorum);
-        settings.put("quorum.voters", "1@127.0.0.1:" + quorum);
-        return settings;
-    }
-
-    /// Formats the data and metadata directories of a configuration.
-    public static void format(BrokerConfig config) {
-        DataDirectory.format(
-                config.dataDir(),
-                config.metadataDir(),
-                new LogDirectoryIdentity(config.clusterId(), config.nodeId(), UUID.randomUUID()));
-        MetadataQuorum.format(config.metadataDir(), config.clusterId(), config.nodeId());
-    }
-
-    /// Returns the configuration that the node was started with.
-    public BrokerConfig config() {
-        return BrokerConfig.of(settings);
-    }
-
-    /// Returns the running node.
-    public BrokerNode node() {
-        return node;
-    }
-
-    /// Returns the shared channel to the node. A restart replaces it.
-    public ManagedChannel channel() {
-        return channel;
-    }
-
-    /// Opens an additional channel to the node. The caller must shut it down.
-    public ManagedChannel connect() {
-        return NettyChannelBuilder.forAddress("127.0.0.1", node.port()).usePlaintext().build();
-    }
-
-    /// Returns the reasons for which the metadata layer has asked to halt the process. The test
-    /// process is never halted.
-    public Iterable<String> halts() {
-        return halts;
+    /// @return the reasons, which [#halts] no longer includes
+    public String awaitHalt() {
+        await("the node asks to halt").until(() -> !halts.isEmpty());
+        close();
+        var reasons = String.join("\n", halts);
+        halts.clear();
+        return reasons;
     }
 
     /// Shuts the node down gracefully and starts it again on the same directories.
@@ -160,40 +148,61 @@ public final class TestNode implements AutoCloseable {
 
     /// Restarts the node, and runs `between` while it is stopped.
     public void restart(Runnable between) {
-        stop();
+        close();
         between.run();
-        node = launch();
-        channel = connect();
+        start();
     }
 
-    @Override
-    public void close() {
-        stop();
+    boolean isRunning() {
+        return isRunning;
     }
 
-    private void stop() {
-        channel.shutdownNow();
+    /// Starts the node and waits until it is ready.
+    void start() {
+        var launched = launch();
         try {
-            channel.awaitTermination(5, TimeUnit.SECONDS);
+            launched.awaitReady();
+        } catch (RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    /// Starts the node, and returns once its listeners are open.
+    synchronized BrokerNode launch() {
+        if (isRunning) {
+            throw new IllegalStateException("node " + config().nodeId() + " is already running");
+        }
+        node =
+                BrokerNode.launch(
+                        config(),
+                        (reason, cause) ->
+                                halts.add(cause == null ? reason : reason + ": " + cause),
+                        authenticator,
+                        authorizer,
+                        opener);
+        isRunning = true;
+        return node;
+    }
+
+    /// Closes the channels and shuts the node down gracefully. When this method returns, the node
+    /// no longer writes to its directories. Does nothing if the node is stopped.
+    @Override
+    public synchronized void close() {
+        cluster.requireNotShared();
+        channels.forEach(ManagedChannel::shutdownNow);
+        try {
+            for (var channel : channels) {
+                channel.awaitTermination(5, TimeUnit.SECONDS);
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        node.close();
-    }
-
-    /// Returns a port that is currently free. Successive calls return different ports.
-    ///
-    /// The ports lie below the ranges that the operating system uses for outgoing connections and
-    /// that a quorum uses for ports of its own choice. A port from those ranges could be taken
-    /// before the node binds it.
-    public static int freePort() {
-        while (true) {
-            int port = 10_000 + Math.floorMod(NEXT_PORT.getAndIncrement(), 10_000);
-            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            } catch (IOException _) {
-                // The port is in use. Try the next one.
-            }
+        channels.clear();
+        defaultChannel = null;
+        if (isRunning) {
+            isRunning = false;
+            node.close();
         }
     }
 }

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
-import java.util.Map;
 
 /// Tests that three nodes form a cluster in which each node can create topics and describe the
 /// brokers.
@@ -23,7 +22,7 @@ class ThreeNodeClusterTest {
 
     @Test
     void nodesFormClusterAndEachCanCreateTopic() {
-        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
+        try (var cluster = TestCluster.ofThree(directory)) {
             for (int id = 1; id <= 3; id++) {
                 var admin = AdminServiceGrpc.newBlockingStub(cluster.channel(id));
 

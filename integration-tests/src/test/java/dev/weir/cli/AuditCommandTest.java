@@ -3,7 +3,7 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.security.Authorizer.Resource;
 
 import org.junit.jupiter.api.Tag;
@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
-import java.util.Map;
 
 /// Tests `weir cluster audit` against three nodes.
 @Tag("long")
@@ -20,7 +19,7 @@ class AuditCommandTest {
 
     @Test
     void anyNodeListsTheDenialsOfAllNodesAlsoOfAStoppedOne() {
-        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
+        try (var cluster = TestCluster.ofThree(directory)) {
             assertThat(weir(cluster, 1, "cluster audit").err()).contains("no matching events");
             cluster.useAuthorizer(
                     (_, action) ->
@@ -58,7 +57,7 @@ class AuditCommandTest {
         }
     }
 
-    private static CliRunResult weir(ThreeNodeCluster cluster, int id, String command) {
+    private static CliRunResult weir(TestCluster cluster, int id, String command) {
         return CliRunResult.of(
                 command + " --via-bootstrap --bootstrap 127.0.0.1:" + cluster.node(id).port());
     }

@@ -3,6 +3,7 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
@@ -27,11 +28,13 @@ import java.util.Collections;
 /// Tests the procedures of docs/guides/disaster-recovery.md with the documented commands.
 @Tag("long")
 class DisasterRecoveryGuideTest {
-    private ConfiguredCluster cluster;
+    private ClusterOperator operator;
+    private TestCluster cluster;
 
     @BeforeEach
     void createCluster(@TempDir Path directory) {
-        cluster = new ConfiguredCluster(directory);
+        operator = ClusterOperator.ofEmptyCluster(directory);
+        cluster = operator.cluster();
     }
 
     @AfterEach
@@ -41,14 +44,14 @@ class DisasterRecoveryGuideTest {
 
     @Test
     void survivorServesAllRecordsAndNodesWithTheOldIdsRestoreWrites() throws IOException {
-        cluster.startVoters(3);
-        cluster.run("topic create orders --partitions 1").succeeded();
+        operator.startVoters(3);
+        operator.run("topic create orders --partitions 1").succeeded();
         produce("orders", "a", "b");
         consumeInGroupUpTo(1);
-        cluster.awaitHealthy();
+        operator.awaitHealthy();
         assertThat(recoverQuorum("").err()).contains("stop node 1");
         cluster.stop(2);
-        cluster.loseDisk(3);
+        operator.loseDisk(3);
         cluster.stop(1);
 
         assertThat(recoverQuorum("").succeeded())
@@ -63,21 +66,21 @@ class DisasterRecoveryGuideTest {
         cluster.start(1);
 
         assertRecords("a", "b");
-        cluster.run("cluster config --config min.insync.replicas=1").succeeded();
+        operator.run("cluster config --config min.insync.replicas=1").succeeded();
         produce("orders", "c");
         consumeInGroupUpTo(2);
 
         // Node 2 keeps its records, and node 3 is a new machine.
         Files.move(
-                cluster.dataDir(2).resolve("metadata"), cluster.file(2).resolveSibling("before"));
-        cluster.unset(2, "quorum.voters");
-        cluster.set(2, "cluster.bootstrap", cluster.get(1, "internal.listen.address"));
-        cluster.format(2).succeeded();
+                operator.dataDir(2).resolve("metadata"), operator.file(2).resolveSibling("before"));
+        operator.unset(2, "quorum.voters");
+        operator.set(2, "cluster.bootstrap", operator.get(1, "internal.listen.address"));
+        operator.format(2).succeeded();
         cluster.start(2);
-        cluster.addBrokers(1, 3);
-        cluster.run("cluster voters 1,2,3").succeeded();
-        cluster.run("cluster config --config min.insync.replicas=2").succeeded();
-        cluster.awaitHealthy();
+        operator.addBrokers(1, 3);
+        operator.run("cluster voters 1,2,3").succeeded();
+        operator.run("cluster config --config min.insync.replicas=2").succeeded();
+        operator.awaitHealthy();
 
         cluster.stop(1);
         produce("orders", "d");
@@ -88,74 +91,74 @@ class DisasterRecoveryGuideTest {
     @Test
     void outdatedSurvivorKeepsUnknownPartitionsAndNodesWithNewIdsRestoreWrites()
             throws IOException {
-        cluster.startVoters(3);
-        cluster.run("topic create orders --partitions 1").succeeded();
+        operator.startVoters(3);
+        operator.run("topic create orders --partitions 1").succeeded();
         produce("orders", "kept");
-        cluster.addBrokers(1, 4);
-        cluster.awaitHealthy();
+        operator.addBrokers(1, 4);
+        operator.awaitHealthy();
         cluster.stop(1);
-        cluster.run("topic create unknown --partitions 1 --replication-factor 4").succeeded();
+        operator.run("topic create unknown --partitions 1 --replication-factor 4").succeeded();
         produce("unknown", "orphaned");
-        cluster.loseDisk(2);
-        cluster.loseDisk(3);
+        operator.loseDisk(2);
+        operator.loseDisk(3);
 
         assertThat(recoverQuorum(" --execute --output json").succeeded())
                 .contains("\"partitionsAtRisk\":[\"orders-0\"]", "\"unreachableVoters\":[2,3]");
         cluster.start(1);
 
-        assertThat(cluster.awaitHalt(4)).contains("the metadata quorum was recovered");
+        assertThat(cluster.member(4).awaitHalt()).contains("the metadata quorum was recovered");
         cluster.start(4);
         CliRunResult.await(
-                () -> cluster.run("cluster health"), out -> out.contains("ORPHANED_PARTITIONS"));
-        cluster.run("broker delete-orphans 4 --yes").succeeded();
-        cluster.run("cluster elect-leaders --topic orders --partition 0 --unclean").succeeded();
-        cluster.addBrokers(1, 5);
-        cluster.run("cluster decommission 2").succeeded();
-        cluster.run("cluster decommission 3").succeeded();
-        cluster.run("cluster voters 1,4,5").succeeded();
-        cluster.awaitHealthy();
+                () -> operator.run("cluster health"), out -> out.contains("ORPHANED_PARTITIONS"));
+        operator.run("broker delete-orphans 4 --yes").succeeded();
+        operator.run("cluster elect-leaders --topic orders --partition 0 --unclean").succeeded();
+        operator.addBrokers(1, 5);
+        operator.run("cluster decommission 2").succeeded();
+        operator.run("cluster decommission 3").succeeded();
+        operator.run("cluster voters 1,4,5").succeeded();
+        operator.awaitHealthy();
         produce("orders", "new");
         assertRecords("kept", "new");
     }
 
     @Test
     void reassignmentThatOnlyLostVotersCompletedKeepsItsRecordsWhenCancelled() throws IOException {
-        cluster.startVoters(3);
-        cluster.addBrokers(1, 4, 5);
-        cluster.run("topic create orders --partitions 1 --replication-factor 1").succeeded();
-        cluster.run("cluster reassign orders --partition 0 --to 4 --wait").succeeded();
+        operator.startVoters(3);
+        operator.addBrokers(1, 4, 5);
+        operator.run("topic create orders --partitions 1 --replication-factor 1").succeeded();
+        operator.run("cluster reassign orders --partition 0 --to 4 --wait").succeeded();
         var values = Collections.nCopies(8, "x".repeat(500_000)).toArray(String[]::new);
         produce("orders", values);
-        cluster.run("cluster config --config replica.catchup.bytes.per.second=1024").succeeded();
-        cluster.run("cluster reassign orders --partition 0 --to 5").succeeded();
+        operator.run("cluster config --config replica.catchup.bytes.per.second=1024").succeeded();
+        operator.run("cluster reassign orders --partition 0 --to 5").succeeded();
         CliRunResult.await(
-                () -> cluster.runOn(1, "cluster reassignments"), out -> out.contains("catch up"));
+                () -> operator.runOn(1, "cluster reassignments"), out -> out.contains("catch up"));
         cluster.stop(1);
-        cluster.run("cluster config --config replica.catchup.bytes.per.second=1000000000")
+        operator.run("cluster config --config replica.catchup.bytes.per.second=1000000000")
                 .succeeded();
         CliRunResult.await(
-                () -> cluster.runOn(4, "cluster reassignments"), out -> !out.contains("orders"));
+                () -> operator.runOn(4, "cluster reassignments"), out -> !out.contains("orders"));
         cluster.stop(4, 5);
-        cluster.loseDisk(2);
-        cluster.loseDisk(3);
+        operator.loseDisk(2);
+        operator.loseDisk(3);
 
         assertThat(recoverQuorum(" --execute").succeeded()).contains("being reassigned: orders-0");
         cluster.start(1, 4);
 
-        assertThat(cluster.run("cluster reassignments --cancel orders").err())
+        assertThat(operator.run("cluster reassignments --cancel orders").err())
                 .contains("cannot cancel");
-        cluster.run("cluster config --config replica.catchup.bytes.per.second=1000000000")
+        operator.run("cluster config --config replica.catchup.bytes.per.second=1000000000")
                 .succeeded();
-        cluster.run("cluster reassign orders --partition 0 --to 4").succeeded();
+        operator.run("cluster reassign orders --partition 0 --to 4").succeeded();
         cluster.start(5);
         CliRunResult.await(
-                () -> cluster.run("cluster reassignments"), out -> !out.contains("orders"));
+                () -> operator.run("cluster reassignments"), out -> !out.contains("orders"));
         cluster.stop(5);
         assertRecords(values);
     }
 
     private CliRunResult recoverQuorum(String options) {
-        return CliRunResult.of("recover-quorum --config " + cluster.file(1) + options);
+        return CliRunResult.of("recover-quorum --config " + operator.file(1) + options);
     }
 
     private void produce(String topic, String... values) {
@@ -191,8 +194,8 @@ class DisasterRecoveryGuideTest {
 
     /// Consumes one more record in a group, which must then have committed `offset`.
     private void consumeInGroupUpTo(long offset) {
-        cluster.run("consume orders --group billing --max-records 1").succeeded();
-        assertThat(cluster.run("group describe billing --output json").succeeded())
+        operator.run("consume orders --group billing --max-records 1").succeeded();
+        assertThat(operator.run("group describe billing --output json").succeeded())
                 .containsPattern("\"committed\\w*\":" + offset + "\\b");
     }
 }

@@ -8,6 +8,7 @@ import dev.weir.api.v1.Finding;
 import dev.weir.api.v1.FindingCode;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.ReplicaProgress;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.TopicPartition;
 
@@ -19,7 +20,6 @@ import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /// Tests the output of `weir explain`, against a node in this process and with a prepared response.
 class ExplainCommandTest {
@@ -38,7 +38,7 @@ class ExplainCommandTest {
 
     @Test
     void explainsPartitionsRecordsAndGroupsAsTextAndJson(@TempDir Path directory) {
-        try (var node = TestNode.start(directory, Map.of())) {
+        try (var node = TestCluster.singleNode(directory)) {
             assertThat(run(node, "topic", "create", "t", "--partitions", "1")).isZero();
 
             assertThat(run(node, "explain", "partition", "t", "0")).isZero();

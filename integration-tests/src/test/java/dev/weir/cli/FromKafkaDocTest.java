@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.weir.broker.TestNode;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ConsumerConfig;
@@ -13,7 +12,9 @@ import dev.weir.client.ProducerConfig;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.testkit.FreePorts;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,8 +63,9 @@ class FromKafkaDocTest {
 
     @Test
     @Timeout(120)
+    @Tag("long")
     void documentedCommandsExitAsDocumented() throws Exception {
-        address = "127.0.0.1:" + TestNode.freePort();
+        address = "127.0.0.1:" + FreePorts.next();
         Files.writeString(directory.resolve("orders.txt"), "k1:a\nk2:b\nk3:c\n");
         Files.writeString(
                 directory.resolve("weir.properties"),
@@ -75,7 +77,7 @@ class FromKafkaDocTest {
                 quorum.listen.address=127.0.0.1:%3$d
                 quorum.voters=1@127.0.0.1:%3$d
                 """
-                        .formatted(address, TestNode.freePort(), TestNode.freePort()));
+                        .formatted(address, FreePorts.next(), FreePorts.next()));
         var commands =
                 COMMAND.matcher(Files.readString(PAGE))
                         .results()

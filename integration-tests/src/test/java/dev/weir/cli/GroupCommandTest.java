@@ -9,6 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.Admin;
 import dev.weir.client.ClientException;
@@ -52,7 +53,7 @@ class GroupCommandTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
         bootstrap = "127.0.0.1:" + node.node().port();
         client = WeirClient.connect(bootstrap);
         admin = client.admin();

@@ -4,6 +4,7 @@ package dev.weir.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCertificates;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.security.Principal;
 
@@ -46,7 +47,7 @@ class ProfileCommandsTest {
     @BeforeAll
     static void start() throws IOException {
         node =
-                TestNode.start(
+                TestCluster.singleNode(
                         shared,
                         Map.of("tls.dir", AUTHORITY.node(shared.resolve("tls"), 1).toString()));
         address = "127.0.0.1:" + node.node().port();
@@ -92,7 +93,7 @@ class ProfileCommandsTest {
 
     @Test
     void reportsTlsAtPlaintextPort() {
-        try (var open = TestNode.start(directory, Map.of())) {
+        try (var open = TestCluster.singleNode(directory)) {
             var plaintext = "127.0.0.1:" + open.node().port();
 
             assertThat(error(admin, "topic list --bootstrap " + plaintext))

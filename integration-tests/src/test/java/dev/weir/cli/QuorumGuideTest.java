@@ -3,7 +3,7 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.TestNode;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.config.HostPort;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -11,6 +11,7 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,11 +39,13 @@ import java.util.stream.Stream;
 /// says otherwise, no configuration file is changed after a node's first start.
 @Tag("long")
 class QuorumGuideTest {
-    private ConfiguredCluster cluster;
+    private ClusterOperator operator;
+    private TestCluster cluster;
 
     @BeforeEach
     void createCluster(@TempDir Path directory) {
-        cluster = new ConfiguredCluster(directory);
+        operator = ClusterOperator.ofEmptyCluster(directory);
+        cluster = operator.cluster();
     }
 
     @AfterEach
@@ -52,23 +55,23 @@ class QuorumGuideTest {
 
     @Test
     void growsFromOneVoterToThreeAndSurvivesTheLossOfTheFirst() throws IOException {
-        cluster.startVoters(1);
-        cluster.run("topic create orders --partitions 1").succeeded();
+        operator.startVoters(1);
+        operator.run("topic create orders --partitions 1").succeeded();
         produce("before");
-        cluster.run("consume orders --group billing --until-end").succeeded();
+        operator.run("consume orders --group billing --until-end").succeeded();
 
         // The quorum has recorded the first address, at which nothing listens after the restart.
         cluster.stop(1);
-        var address = "127.0.0.1:" + TestNode.freePort();
+        var address = "127.0.0.1:" + FreePorts.next();
         var entry =
-                cluster.get(1, "quorum.voters")
-                        .replace(cluster.get(1, "quorum.listen.address"), address);
-        cluster.set(1, "quorum.listen.address", address);
-        cluster.set(1, "quorum.voters", entry);
+                operator.get(1, "quorum.voters")
+                        .replace(operator.get(1, "quorum.listen.address"), address);
+        operator.set(1, "quorum.listen.address", address);
+        operator.set(1, "quorum.voters", entry);
         cluster.start(1);
-        cluster.addBrokers(1, 2, 3);
+        operator.addBrokers(1, 2, 3);
 
-        assertThat(cluster.run("cluster voters 1,2,3 --dry-run").succeeded().lines())
+        assertThat(operator.run("cluster voters 1,2,3 --dry-run").succeeded().lines())
                 .containsExactly(
                         "step 1 of 2: add node 2; voters 1,2",
                         "step 2 of 2: add node 3; voters 1,2,3",
@@ -77,34 +80,34 @@ class QuorumGuideTest {
             assertThat(client.admin().alterVotersByOneStep(List.of(1, 2, 3)).completedSteps())
                     .isOne();
         }
-        assertThat(cluster.run("cluster voters 3,2,1").succeeded().lines())
+        assertThat(operator.run("cluster voters 3,2,1").succeeded().lines())
                 .as("an interrupted change continues")
                 .containsExactly(
                         "step 1 of 1: added node 3; voters 1,2,3", "the voters are now 1,2,3");
-        assertThat(cluster.run("cluster voters 1,2,3").succeeded()).startsWith("nothing to change");
-        cluster.run("topic alter orders --replication-factor 3").succeeded();
+        assertThat(operator.run("cluster voters 1,2,3").succeeded()).startsWith("nothing to change");
+        operator.run("topic alter orders --replication-factor 3").succeeded();
         awaitThreeInSyncReplicas();
 
-        cluster.loseDisk(1);
+        operator.loseDisk(1);
         produce("after");
         assertThat(read()).containsExactly("before", "after");
-        assertThat(cluster.run("group describe billing --output json").succeeded())
+        assertThat(operator.run("group describe billing --output json").succeeded())
                 .contains("\"lag\":1");
-        assertThat(cluster.run("cluster quorum").succeeded()).contains("voter 1@" + address);
+        assertThat(operator.run("cluster quorum").succeeded()).contains("voter 1@" + address);
 
         // An entry without a directory id must not make the new disk a quorum of its own.
-        cluster.set(1, "quorum.voters", "1@" + address);
-        cluster.set(1, "cluster.bootstrap", cluster.get(2, "internal.listen.address"));
-        cluster.format(1).succeeded();
+        operator.set(1, "quorum.voters", "1@" + address);
+        operator.set(1, "cluster.bootstrap", operator.get(2, "internal.listen.address"));
+        operator.format(1).succeeded();
         cluster.start(1);
-        assertThat(cluster.runOn(1, "topic list").succeeded()).contains("orders");
-        cluster.run("cluster replace-voter 1").succeeded();
+        assertThat(operator.runOn(1, "topic list").succeeded()).contains("orders");
+        operator.run("cluster replace-voter 1").succeeded();
     }
 
     private void awaitThreeInSyncReplicas() {
         try (var client = WeirClient.connect(cluster.bootstrap())) {
             CliRunResult.await(
-                    () -> cluster.run("cluster reassignments"),
+                    () -> operator.run("cluster reassignments"),
                     _ ->
                             Stream.of("orders", "__consumer_offsets")
                                     .flatMap(
@@ -120,10 +123,10 @@ class QuorumGuideTest {
 
     @Test
     void swapsTheLeaderForAnObserverUnderLoadAndKeepsTheRolesAfterARestart() {
-        cluster.startVoters(3);
-        cluster.addBrokers(1, 4);
-        cluster.run("topic create orders --partitions 4 --replication-factor 3").succeeded();
-        int leader = cluster.leaderSeenBy(4);
+        operator.startVoters(3);
+        operator.addBrokers(1, 4);
+        operator.run("topic create orders --partitions 4 --replication-factor 3").succeeded();
+        int leader = operator.leaderSeenBy(4);
         var kept =
                 IntStream.rangeClosed(1, 4)
                         .filter(id -> id != leader)
@@ -134,36 +137,36 @@ class QuorumGuideTest {
         whileProducing(
                 () -> {
                     assertThat(
-                                    cluster.runOn(
+                                    operator.runOn(
                                                     leader,
                                                     "cluster voters " + target + " --output json")
                                             .succeeded())
                             .contains(
                                     "\"steps\":[{\"voters\":[%s],\"added\":[4],\"removed\":[%d]}]"
                                             .formatted(target, leader));
-                    cluster.awaitVoters(kept);
-                    cluster.runOn(leader, "topic create on-former-voter").succeeded();
-                    cluster.runOn(4, "topic create on-new-voter").succeeded();
+                    operator.awaitVoters(kept);
+                    operator.runOn(leader, "topic create on-former-voter").succeeded();
+                    operator.runOn(4, "topic create on-new-voter").succeeded();
                 });
-        cluster.awaitHealthy();
+        operator.awaitHealthy();
 
         // Node 4 is needed for the majority, although its file makes it an observer.
         cluster.close();
         cluster.start(leader, kept[1], 4);
-        cluster.runOn(leader, "topic create after-restart --replication-factor 2").succeeded();
+        operator.runOn(leader, "topic create after-restart --replication-factor 2").succeeded();
         cluster.start(kept[0]);
-        cluster.awaitHealthy();
+        operator.awaitHealthy();
 
-        cluster.run("cluster voters 1,2,3").succeeded();
-        cluster.awaitVoters(1, 2, 3);
-        cluster.awaitHealthy();
+        operator.run("cluster voters 1,2,3").succeeded();
+        operator.awaitVoters(1, 2, 3);
+        operator.awaitHealthy();
     }
 
     @Test
     void replacesAWipedVoterInOneStepAndRefusesRiskyChanges() throws IOException {
-        cluster.startVoters(3);
-        cluster.addBrokers(1, 4);
-        cluster.loseDisk(3);
+        operator.startVoters(3);
+        operator.addBrokers(1, 4);
+        operator.loseDisk(3);
 
         assertRefused("voters 1,2,9", "node 9 is not registered");
         assertRefused("voters 1,2,2", "names node 2 twice");
@@ -172,59 +175,59 @@ class QuorumGuideTest {
         assertRefused("replace-voter 4", "node 4 is not a voter");
         try (var _ =
                 new ServerSocket(
-                        HostPort.parse(cluster.get(4, "quorum.listen.address")).port(),
+                        HostPort.parse(operator.get(4, "quorum.listen.address")).port(),
                         1,
                         InetAddress.getLoopbackAddress())) {
             assertRefused("voters 1,2,4", "node 4 cannot take part in the change");
         }
-        assertThat(cluster.run("cluster voters 1,2 --dry-run").err())
+        assertThat(operator.run("cluster voters 1,2 --dry-run").err())
                 .contains("prefer an odd number");
-        cluster.awaitVoters(1, 2, 3);
+        operator.awaitVoters(1, 2, 3);
 
         // The node has only its old quorum.voters, and serves as a broker before it is a voter.
-        var entry = cluster.format(3).succeeded().lines().toList().getLast();
+        var entry = operator.format(3).succeeded().lines().toList().getLast();
         cluster.start(3);
-        cluster.runOn(3, "topic create orders --replication-factor 4").succeeded();
+        operator.runOn(3, "topic create orders --replication-factor 4").succeeded();
         CliRunResult.await(
-                () -> cluster.run("explain cluster"),
+                () -> operator.run("explain cluster"),
                 out -> out.contains("weir cluster replace-voter 3"));
 
-        assertThat(cluster.runOn(3, "cluster replace-voter 3").succeeded().lines())
+        assertThat(operator.runOn(3, "cluster replace-voter 3").succeeded().lines())
                 .containsExactly(
                         "step 1 of 1: replaced the directory of node 3; voters 1,2,3",
                         "the voters are now 1,2,3");
-        assertThat(cluster.runOn(3, "cluster quorum").succeeded()).contains(entry);
-        assertThat(cluster.run("cluster replace-voter 3").succeeded())
+        assertThat(operator.runOn(3, "cluster quorum").succeeded()).contains(entry);
+        assertThat(operator.run("cluster replace-voter 3").succeeded())
                 .startsWith("nothing to change");
-        cluster.awaitHealthy();
+        operator.awaitHealthy();
         cluster.stop(1);
-        cluster.runOn(3, "topic create later").succeeded();
+        operator.runOn(3, "topic create later").succeeded();
     }
 
     @Test
     void stoppedNodesFindTheQuorumAfterAllTheirVotersWereReplaced() {
-        cluster.startVoters(3);
-        cluster.addBrokers(1, 4, 5);
-        assertThat(cluster.run("cluster voters 1,2,3,4,5").succeeded()).startsWith("step 1 of 1");
+        operator.startVoters(3);
+        operator.addBrokers(1, 4, 5);
+        assertThat(operator.run("cluster voters 1,2,3,4,5").succeeded()).startsWith("step 1 of 1");
 
         // Nothing tells node 5 that it was removed. It finds out when the leader falls silent.
-        cluster.run("cluster remove-voter 5").succeeded();
-        cluster.awaitVoters(1, 2, 3, 4);
-        cluster.run("cluster voters 1,2,3").succeeded();
+        operator.run("cluster remove-voter 5").succeeded();
+        operator.awaitVoters(1, 2, 3, 4);
+        operator.run("cluster voters 1,2,3").succeeded();
 
         // Node 3 is a voter when it stops, and node 5 an observer. Neither has heard of node 6.
         cluster.stop(3, 5);
-        cluster.addBrokers(4, 6);
-        assertThat(cluster.run("cluster voters 6").succeeded()).contains("the voters are now 6");
+        operator.addBrokers(4, 6);
+        assertThat(operator.run("cluster voters 6").succeeded()).contains("the voters are now 6");
         cluster.stop(1, 2);
         cluster.start(3, 5);
 
-        cluster.awaitVoters(6);
-        cluster.runOn(3, "topic create orders --replication-factor 4").succeeded();
+        operator.awaitVoters(6);
+        operator.runOn(3, "topic create orders --replication-factor 4").succeeded();
     }
 
     private void assertRefused(String command, String cause) {
-        var result = cluster.run("cluster " + command);
+        var result = operator.run("cluster " + command);
         assertThat(result.exitCode()).as(result.toString()).isOne();
         assertThat(result.out()).isEmpty();
         assertThat(result.err().lines().filter(line -> !line.startsWith("waiting")))

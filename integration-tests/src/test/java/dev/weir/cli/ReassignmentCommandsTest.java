@@ -3,7 +3,7 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -20,7 +20,6 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -32,13 +31,13 @@ import java.util.function.Supplier;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ReassignmentCommandsTest {
     @TempDir private static Path directory;
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
+        cluster = TestCluster.ofThree(directory);
         run("cluster config --config replica.balance.on.join.enable=false").succeeded();
-        cluster.startObserver(4, directory);
+        cluster.startObserver(4);
         cluster.awaitMetadataSync();
     }
 
@@ -211,7 +210,7 @@ class ReassignmentCommandsTest {
     @Order(6)
     void waitIncludesTheAutomaticBalanceOfAJoiningNode() {
         run("cluster config --remove-config replica.balance.on.join.enable").succeeded();
-        cluster.startObserver(5, directory);
+        cluster.startObserver(5);
         cluster.awaitMetadataSync();
 
         assertRefused("cluster reassignments --wait --timeout 1", "automatic balance for node 5");

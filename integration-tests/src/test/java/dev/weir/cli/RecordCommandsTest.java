@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.NewTopic;
@@ -46,7 +47,7 @@ class RecordCommandsTest {
 
     @BeforeAll
     static void start() {
-        node = TestNode.start(directory.resolve("node"), Map.of());
+        node = TestCluster.singleNode(directory.resolve("node"));
         bootstrap = "127.0.0.1:" + node.node().port();
         client = WeirClient.connect(bootstrap);
     }

@@ -3,6 +3,7 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -28,7 +28,7 @@ class ReformattedMetadataTest {
 
     @Test
     void recordsAreKeptReportedRestoredAndDeletedOnRequest() throws IOException {
-        try (var node = TestNode.start(directory.resolve("node"), Map.of())) {
+        try (var node = TestCluster.singleNode(directory.resolve("node"))) {
             run(node, "topic create orders --partitions 1").succeeded();
             try (var client = WeirClient.connect("127.0.0.1:" + node.node().port());
                     var producer = client.producer(ProducerConfig.DEFAULT)) {

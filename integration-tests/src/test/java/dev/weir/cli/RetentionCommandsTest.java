@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.DeletionEstimate;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
@@ -33,24 +33,23 @@ class RetentionCommandsTest {
     private static final long DAY_MS = TimeUnit.DAYS.toMillis(1);
 
     @TempDir private static Path directory;
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static WeirClient client;
 
     @BeforeAll
     static void start() {
         cluster =
-                ThreeNodeCluster.format(
-                        directory,
-                        id ->
+                TestCluster.builder(directory)
+                        .nodes(3)
+                        .settings(id ->
                                 Map.of(
                                         "retention.ms",
                                         id == 2 ? "1ms" : "-1",
                                         "offsets.retention.ms",
                                         id == 2 ? "1s" : "30d",
                                         "log.retention.check.interval.ms",
-                                        "100ms"),
-                        "127.0.0.1");
-        cluster.startAll();
+                                        "100ms"))
+                        .start();
         client = WeirClient.connect(address(1));
     }
 

@@ -8,10 +8,12 @@ import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.ConfigScope;
 import dev.weir.api.v1.ConfigSource;
 import dev.weir.api.v1.DescribeConfigsRequest;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.ConfigException;
+import dev.weir.testkit.FreePorts;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -53,9 +55,9 @@ class SecretsTest {
 
     @BeforeAll
     static void start() {
-        console = "127.0.0.1:" + TestNode.freePort();
+        console = "127.0.0.1:" + FreePorts.next();
         node =
-                TestNode.start(
+                TestCluster.singleNode(
                         directory,
                         Map.of(KEY, ADDRESS, "console.enable", "true", "console.address", console));
         bootstrap = "127.0.0.1:" + node.node().port();

@@ -24,10 +24,11 @@ class SecuringRunningClusterTest {
         var certificates = directory.resolve("certificates");
         var admin = certificates.resolve("admin");
         var asAdmin = " --profile " + admin;
-        try (var cluster = new ConfiguredCluster(directory);
+        var operator = ClusterOperator.ofEmptyCluster(directory);
+        try (var cluster = operator.cluster();
                 var writes = new NumberedWrites("orders")) {
-            cluster.startVoters(3);
-            cluster.run("topic create orders --partitions 3").succeeded();
+            operator.startVoters(3);
+            operator.run("topic create orders --partitions 3").succeeded();
             var plaintext = ConnectionConfig.of(cluster.bootstrap());
             var oldProducers =
                     List.of(
@@ -42,44 +43,43 @@ class SecuringRunningClusterTest {
 
             // Step 1: accept TLS
             restartEach(
-                    cluster,
+                    operator,
                     writes,
                     "",
                     id -> {
-                        cluster.set(
+                        operator.set(
                                 id,
                                 "tls.dir",
                                 certificates.resolve("node-" + id + "/tls").toString());
-                        cluster.set(id, "insecure.listeners", "true");
-                        cluster.set(id, "insecure.peer.connections", "true");
+                        operator.set(id, "insecure.listeners", "true");
+                        operator.set(id, "insecure.peer.connections", "true");
                     });
 
             // Step 2: use TLS, and move the clients
             CliRunResult.of("cert user orders-app --dir " + certificates).succeeded();
-            cluster.run("acl grant orders-app --write orders" + asAdmin).succeeded();
+            operator.run("acl grant orders-app --write orders" + asAdmin).succeeded();
             var application = certificates.resolve("users/orders-app");
             restartEach(
-                    cluster, writes, asAdmin, id -> cluster.unset(id, "insecure.peer.connections"));
+                    operator, writes, asAdmin, id -> operator.unset(id, "insecure.peer.connections"));
             writes.startGrpc(plaintext.withTls(application));
             writes.startKafka(cluster.bootstrap(), Optional.of(application));
             writes.awaitProgress();
             oldProducers.forEach(NumberedWrites.Writer::stop);
 
             // Step 3: refuse plaintext
-            restartEach(cluster, writes, asAdmin, id -> cluster.unset(id, "insecure.listeners"));
+            restartEach(operator, writes, asAdmin, id -> operator.unset(id, "insecure.listeners"));
 
             writes.assertStoredOnce(plaintext.withTls(admin));
-            assertThat(cluster.run("topic list").err()).contains("TLS");
+            assertThat(operator.run("topic list").err()).contains("TLS");
         }
     }
 
     private static void restartEach(
-            ConfiguredCluster cluster, NumberedWrites writes, String options, IntConsumer edit) {
+            ClusterOperator operator, NumberedWrites writes, String options, IntConsumer edit) {
         for (int id = 1; id <= 3; id++) {
             edit.accept(id);
-            cluster.stop(id);
-            cluster.start(id);
-            cluster.run("cluster health --wait --timeout 60" + options).succeeded();
+            operator.cluster().member(id).restart();
+            operator.run("cluster health --wait --timeout 60" + options).succeeded();
             writes.awaitProgress();
         }
     }

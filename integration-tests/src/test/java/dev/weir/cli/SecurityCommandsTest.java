@@ -4,6 +4,7 @@ package dev.weir.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCertificates;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 
 import org.junit.jupiter.api.AfterAll;
@@ -35,7 +36,7 @@ class SecurityCommandsTest {
     @BeforeAll
     static void start() throws IOException {
         node =
-                TestNode.start(
+                TestCluster.singleNode(
                         shared,
                         Map.of("tls.dir", AUTHORITY.node(shared.resolve("tls"), 1).toString()));
         adminProfile = AUTHORITY.superUser(shared.resolve("admin"));
@@ -219,7 +220,7 @@ class SecurityCommandsTest {
         assertThat(CliRunResult.of("backup verify " + backup).succeeded())
                 .containsPattern("ACLs: \\d+, quotas: \\d+");
 
-        try (var target = TestNode.start(directory.resolve("target"), Map.of())) {
+        try (var target = TestCluster.singleNode(directory.resolve("target"))) {
             assertFails(
                     run(target, "backup restore " + backup + " --topic payments --dry-run"),
                     0,

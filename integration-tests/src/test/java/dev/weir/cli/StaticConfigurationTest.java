@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.controller.FormationClient;
 import dev.weir.broker.formation.core.FormationState;
 import dev.weir.metadata.common.Endpoint;
@@ -35,11 +36,13 @@ import java.util.stream.IntStream;
 
 /// Tests docs/guides/static-configuration.md. No node is formatted by hand.
 class StaticConfigurationTest {
-    private ConfiguredCluster cluster;
+    private ClusterOperator operator;
+    private TestCluster cluster;
 
     @BeforeEach
     void createCluster(@TempDir Path directory) {
-        cluster = new ConfiguredCluster(directory);
+        operator = ClusterOperator.ofEmptyCluster(directory);
+        cluster = operator.cluster();
     }
 
     @AfterEach
@@ -49,7 +52,7 @@ class StaticConfigurationTest {
 
     @Test
     void formsOnceAllNodesRunAndReplacesTheVoterOfALostVolume() throws IOException {
-        cluster.configureStatically(3, 3);
+        operator.configureStatically(3, 3);
         cluster.startWithoutWaiting(1, 2);
         awaitWaitingFor(1, 3);
         assertThat(probe(1, "startup")).isEqualTo("ok");
@@ -58,17 +61,17 @@ class StaticConfigurationTest {
 
         cluster.start(3);
         awaitReady(1, 2, 3);
-        cluster.run("topic create orders").succeeded();
+        operator.run("topic create orders").succeeded();
         var lostId = directoryId(1);
-        cluster.loseDisk(1);
+        operator.loseDisk(1);
         cluster.startWithoutWaiting(1);
         awaitReady(1);
 
         // Readiness alone must be enough to stop the next node.
         cluster.stop(2);
-        cluster.runOn(1, "topic create later --replication-factor 2").succeeded();
-        assertThat(cluster.runOn(1, "topic list").succeeded()).contains("orders");
-        assertThat(cluster.runOn(3, "cluster quorum").succeeded())
+        operator.runOn(1, "topic create later --replication-factor 2").succeeded();
+        assertThat(operator.runOn(1, "topic list").succeeded()).contains("orders");
+        assertThat(operator.runOn(3, "cluster quorum").succeeded())
                 .contains(directoryId(1))
                 .doesNotContain(lostId);
     }
@@ -77,8 +80,8 @@ class StaticConfigurationTest {
     @Tag("long")
     void twoEmptyNodesDoNotFormASecondClusterAndRejoinAfterQuorumRecovery() throws IOException {
         startWithTopic(3, 3);
-        cluster.loseDisk(1);
-        cluster.loseDisk(2);
+        operator.loseDisk(1);
+        operator.loseDisk(2);
         cluster.stop(3);
 
         cluster.startWithoutWaiting(1, 2);
@@ -89,11 +92,11 @@ class StaticConfigurationTest {
         assertThat(probe(1, "readiness")).contains("not joined");
 
         cluster.close();
-        CliRunResult.of("recover-quorum --execute --config " + cluster.file(3)).succeeded();
+        CliRunResult.of("recover-quorum --execute --config " + operator.file(3)).succeeded();
         cluster.start(1, 2, 3);
-        cluster.run("cluster voters 1,2,3").succeeded();
+        operator.run("cluster voters 1,2,3").succeeded();
         awaitReady(1, 2, 3);
-        assertThat(cluster.runOn(1, "topic list").succeeded()).contains("orders");
+        assertThat(operator.runOn(1, "topic list").succeeded()).contains("orders");
     }
 
     @Test
@@ -103,26 +106,26 @@ class StaticConfigurationTest {
         cluster.close();
         cluster.start(2, 3);
 
-        var volume = Files.move(cluster.dataDir(1), cluster.dataDir(1).resolveSibling("unmounted"));
+        var volume = Files.move(operator.dataDir(1), operator.dataDir(1).resolveSibling("unmounted"));
         cluster.start(1);
         awaitReady(1);
-        cluster.loseDisk(1);
-        Files.move(volume, cluster.dataDir(1));
+        operator.loseDisk(1);
+        Files.move(volume, operator.dataDir(1));
         cluster.start(1);
 
         awaitReady(1);
-        cluster.awaitHealthy();
-        assertThat(cluster.runOn(2, "cluster quorum").succeeded()).contains(directoryId(1));
+        operator.awaitHealthy();
+        assertThat(operator.runOn(2, "cluster quorum").succeeded()).contains(directoryId(1));
     }
 
     @Test
     @Tag("long")
     void addedNodeIsAnObserverAndPreventsASecondCluster() throws IOException {
         startWithTopic(1, 2);
-        cluster.awaitVoters(1);
+        operator.awaitVoters(1);
 
-        cluster.set(1, "cluster.bootstrap", cluster.get(2, "internal.listen.address"));
-        cluster.loseDisk(1);
+        operator.set(1, "cluster.bootstrap", operator.get(2, "internal.listen.address"));
+        operator.loseDisk(1);
         cluster.startWithoutWaiting(1);
 
         awaitSameInitialVoters(1, 2);
@@ -130,22 +133,22 @@ class StaticConfigurationTest {
 
     @Test
     void emptyNodeWithAnotherClusterIdFailsAsMisconfigured() {
-        cluster.configureStatically(3, 3);
-        cluster.set(3, "cluster.id", UUID.randomUUID().toString());
+        operator.configureStatically(3, 3);
+        operator.set(3, "cluster.id", UUID.randomUUID().toString());
         cluster.startWithoutWaiting(1, 2);
 
         assertThatThrownBy(() -> cluster.start(3))
-                .hasMessageContaining("belongs to cluster " + cluster.get(1, "cluster.id"))
+                .hasMessageContaining("belongs to cluster " + operator.get(1, "cluster.id"))
                 .extracting(ServerExitCode::of)
                 .isEqualTo(78);
     }
 
     @Test
     void startsOnAVolumeWithLostAndFoundAfterAnInterruptedFormat() throws IOException {
-        cluster.configureStatically(1, 1);
-        var metadata = cluster.dataDir(1).resolve("metadata");
-        MetadataQuorum.format(metadata, UUID.fromString(cluster.get(1, "cluster.id")), 1);
-        Files.createDirectory(cluster.dataDir(1).resolve("lost+found"));
+        operator.configureStatically(1, 1);
+        var metadata = operator.dataDir(1).resolve("metadata");
+        MetadataQuorum.format(metadata, UUID.fromString(operator.get(1, "cluster.id")), 1);
+        Files.createDirectory(operator.dataDir(1).resolve("lost+found"));
         Files.createDirectory(metadata.resolve("lost+found"));
         Files.delete(metadata.resolve("meta.properties"));
         assertThatThrownBy(() -> cluster.start(1)).hasMessageContaining("is not empty (raft)");
@@ -159,11 +162,11 @@ class StaticConfigurationTest {
     @Test
     void nodeWithPartitionsButNoMetadataDoesNotFormACluster() throws IOException {
         startWithTopic(1, 1);
-        cluster.run("bench produce --topic orders --records 1").succeeded();
+        operator.run("bench produce --topic orders --records 1").succeeded();
         cluster.stop(1);
-        Files.delete(cluster.dataDir(1).resolve("initial-voters"));
+        Files.delete(operator.dataDir(1).resolve("initial-voters"));
         Files.move(
-                cluster.dataDir(1).resolve("metadata"), cluster.dataDir(1).resolveSibling("lost"));
+                operator.dataDir(1).resolve("metadata"), operator.dataDir(1).resolveSibling("lost"));
 
         cluster.startWithoutWaiting(1);
 
@@ -174,18 +177,18 @@ class StaticConfigurationTest {
                                         .usePlaintext()
                                         .build());
         assertThat(
-                        client.describe(Endpoint.parse(cluster.get(1, "internal.listen.address")))
+                        client.describe(Endpoint.parse(operator.get(1, "internal.listen.address")))
                                 .join())
                 .contains(
                         new FormationState.Formed(
-                                UUID.fromString(cluster.get(1, "cluster.id")), List.of()));
+                                UUID.fromString(operator.get(1, "cluster.id")), List.of()));
     }
 
     @Test
     @Tag("long")
     void firstNodeOfAGrownClusterDoesNotElectItselfAfterItsHistoryIsDiscarded() {
         startWithTopic(1, 3);
-        assertThat(cluster.run("cluster voters 1,2,3").err()).contains("add cluster.bootstrap");
+        assertThat(operator.run("cluster voters 1,2,3").err()).contains("add cluster.bootstrap");
         cluster.stop(1);
         var voters =
                 IntStream.of(1, 2, 3)
@@ -193,46 +196,46 @@ class StaticConfigurationTest {
                                 id ->
                                         id
                                                 + "@"
-                                                + cluster.get(id, "quorum.listen.address")
+                                                + operator.get(id, "quorum.listen.address")
                                                 + ":"
                                                 + directoryId(id))
                         .toList();
 
         CliRunResult.of(
                         "discard-history --execute --config %s --override quorum.voters=%s"
-                                .formatted(cluster.file(1), String.join(",", voters)))
+                                .formatted(operator.file(1), String.join(",", voters)))
                 .succeeded();
         cluster.start(1);
 
-        assertThat(cluster.runOn(1, "topic list").succeeded()).contains("orders");
+        assertThat(operator.runOn(1, "topic list").succeeded()).contains("orders");
     }
 
     private void startWithTopic(int initialCount, int count) {
         var ids = IntStream.rangeClosed(1, count).toArray();
-        cluster.configureStatically(initialCount, count);
+        operator.configureStatically(initialCount, count);
         cluster.start(ids);
-        cluster.run("topic create orders").succeeded();
-        cluster.awaitHealthy();
+        operator.run("topic create orders").succeeded();
+        operator.awaitHealthy();
     }
 
     private String directoryId(int id) {
-        return MetadataQuorum.identityOf(cluster.dataDir(id).resolve("metadata"))
+        return MetadataQuorum.identityOf(operator.dataDir(id).resolve("metadata"))
                 .orElseThrow()
                 .directoryId()
                 .toString();
     }
 
     private void awaitSameInitialVoters(int id, int survivor) {
-        var file = cluster.dataDir(id).resolve("initial-voters");
+        var file = operator.dataDir(id).resolve("initial-voters");
         await(() -> String.valueOf(Files.exists(file)), "true");
         assertThat(file)
-                .hasSameTextualContentAs(cluster.dataDir(survivor).resolve("initial-voters"));
+                .hasSameTextualContentAs(operator.dataDir(survivor).resolve("initial-voters"));
     }
 
     /// Waits until a node tells its clients that only one other node is missing.
     private void awaitWaitingFor(int id, int missing) {
         var channel =
-                NettyChannelBuilder.forTarget(cluster.get(id, "listen.address"))
+                NettyChannelBuilder.forTarget(operator.get(id, "listen.address"))
                         .usePlaintext()
                         .build();
         try {
@@ -246,7 +249,7 @@ class StaticConfigurationTest {
                                                             ListTopicsRequest
                                                                     .getDefaultInstance()))),
                     "are running: "
-                            + cluster.get(missing, "internal.listen.address")
+                            + operator.get(missing, "internal.listen.address")
                             + " does not respond");
         } finally {
             channel.shutdownNow();
@@ -263,7 +266,7 @@ class StaticConfigurationTest {
     }
 
     private String probe(int id, String name) {
-        var uri = URI.create("http://" + cluster.get(id, "metrics.address") + "/health/" + name);
+        var uri = URI.create("http://" + operator.get(id, "metrics.address") + "/health/" + name);
         try (var http = HttpClient.newHttpClient()) {
             return http.sendAsync(
                             HttpRequest.newBuilder(uri).build(),

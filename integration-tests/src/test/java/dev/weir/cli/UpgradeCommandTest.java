@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.BrokerNode;
 import dev.weir.broker.BrokerStartException;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.TestTransactionalProducer;
 import dev.weir.broker.kafka.RawKafkaClient;
@@ -39,7 +40,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
@@ -116,7 +116,7 @@ class UpgradeCommandTest {
 
     @Test
     void kafkaClientsAreOfferedAllOrNoneOfTheTransactionApis() {
-        try (var node = TestNode.start(directory, Map.of())) {
+        try (var node = TestCluster.singleNode(directory)) {
             run(node, "topic create orders").succeeded();
             node.restart(
                     () ->
@@ -174,7 +174,7 @@ class UpgradeCommandTest {
 
     @Test
     void finalizesOnlyWithoutOldNodesAndAfterConfirmation() {
-        try (var node = TestNode.start(directory, Map.of())) {
+        try (var node = TestCluster.singleNode(directory)) {
             run(node, "topic create orders").succeeded();
             node.restart(
                     () -> editSnapshot(node, image -> withStoppedOldNode(withLevel(image, 1))));
@@ -235,7 +235,7 @@ class UpgradeCommandTest {
 
     @Test
     void nodeNamesTheLevelThatItsVersionLacks() {
-        var node = TestNode.start(directory, Map.of());
+        var node = TestCluster.singleNode(directory);
         node.close();
         editSnapshot(node, image -> withLevel(image, MAX_LEVEL + 1));
 

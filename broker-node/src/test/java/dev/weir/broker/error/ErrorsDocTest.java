@@ -113,10 +113,12 @@ class ErrorsDocTest {
     }
 
     private static List<String> testsUsingNode() throws IOException {
-        try (var files = Files.walk(Path.of("src", "test", "java"))) {
+        var usesSingleNode =
+                Pattern.compile("TestCluster\\s*\\.singleNode|@SharedCluster[\\w ]* TestNode ");
+        try (var files = Files.walk(Path.of("..", "integration-tests", "src", "test", "java"))) {
             return files.filter(file -> file.toString().endsWith("Test.java"))
                     .map(ErrorsDocTest::text)
-                    .filter(text -> text.contains("TestNode" + ".start"))
+                    .filter(usesSingleNode.asPredicate())
                     .toList();
         }
     }

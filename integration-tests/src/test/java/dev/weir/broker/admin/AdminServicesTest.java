@@ -4,7 +4,7 @@ package dev.weir.broker.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.weir.broker.TestNode;
+import dev.weir.broker.TestNodeSettings;
 import dev.weir.broker.admin.ConfigAdminService.Scope;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.error.ApiException;
@@ -68,7 +68,7 @@ class AdminServicesTest {
                         new AccessControl(Authorizer.ALLOW_ALL),
                         new ApiLimits(1, 1, 1, 1, 1, 1, MAX_PARTITIONS, 1),
                         new EffectiveConfigs(
-                                BrokerConfig.of(TestNode.settings(directory, UUID.randomUUID()))),
+                                BrokerConfig.of(TestNodeSettings.ofSingleNode(directory, UUID.randomUUID()))),
                         new OffsetLookupService(null, null, null));
     }
 

@@ -30,6 +30,7 @@ import dev.weir.api.v1.TopicImage;
 import dev.weir.api.v1.TopicListing;
 import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.api.v1.WatchMetadataResponse;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.error.ErrorReason;
 
@@ -53,7 +54,7 @@ class AdminAndMetadataApiTest {
 
     @BeforeAll
     static void start() {
-        node = TestNode.start(directory, Map.of("request.partitions.max", "50"));
+        node = TestCluster.singleNode(directory, Map.of("request.partitions.max", "50"));
         client = new TestApiClient(node.channel());
     }
 

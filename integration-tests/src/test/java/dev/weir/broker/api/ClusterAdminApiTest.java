@@ -12,8 +12,10 @@ import dev.weir.api.v1.ElectLeadersRequest;
 import dev.weir.api.v1.ElectionType;
 import dev.weir.api.v1.RemoveBrokerRequest;
 import dev.weir.api.v1.RemoveVoterRequest;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.testkit.FreePorts;
 
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
@@ -23,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 
@@ -37,7 +38,7 @@ class ClusterAdminApiTest {
 
     @BeforeAll
     static void startNode() {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
         client = new TestApiClient(node.channel());
     }
 
@@ -134,7 +135,7 @@ class ClusterAdminApiTest {
                 .setNodeId(nodeId)
                 .setDirectoryId(UUID.randomUUID().toString())
                 .setHost("127.0.0.1")
-                .setPort(TestNode.freePort())
+                .setPort(FreePorts.next())
                 .build();
     }
 

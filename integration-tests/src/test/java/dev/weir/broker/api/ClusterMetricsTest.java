@@ -12,14 +12,13 @@ import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.StartPosition;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.regex.Pattern;
 
 /// Tests that the metrics of three nodes add up to the clients' actual traffic when requests are
@@ -28,7 +27,7 @@ class ClusterMetricsTest {
 
     @Test
     void forwardedRequestsAreCountedOnce(@TempDir Path directory) {
-        try (var cluster = ThreeNodeCluster.start(directory, Map.of())) {
+        try (var cluster = TestCluster.ofThree(directory)) {
             var client = new TestApiClient(cluster.channel(1));
             client.admin()
                     .createTopic(
@@ -66,7 +65,7 @@ class ClusterMetricsTest {
         }
     }
 
-    private static double sum(ThreeNodeCluster cluster, String meter) {
+    private static double sum(TestCluster cluster, String meter) {
         var line = Pattern.compile("(?m)^" + Pattern.quote(meter) + "\\S* (\\S+)$");
         double sum = 0;
         for (int node = 1; node <= 3; node++) {

@@ -11,6 +11,7 @@ import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.StoredRecord;
 import dev.weir.api.v1.Subscription;
+import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ConsumerRecord;
@@ -24,16 +25,13 @@ import dev.weir.record.Compression;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.function.Supplier;
 
@@ -47,13 +45,12 @@ class CompressibleRecordsTest {
     /// The size of a value that fills a batch of the maximum size.
     private static final int LARGEST_VALUE_BYTES = ProducerConfig.MAX_BATCH_BYTES - 80;
 
-    private static TestNode node;
+    @SharedCluster private static TestNode node;
     private static TestApiClient stub;
     private static WeirClient client;
 
     @BeforeAll
-    static void start(@TempDir Path directory) {
-        node = TestNode.start(directory, Map.of());
+    static void start() {
         stub = new TestApiClient(node.channel());
         client = WeirClient.connect("127.0.0.1:" + node.node().port());
     }
@@ -61,7 +58,6 @@ class CompressibleRecordsTest {
     @AfterAll
     static void stop() {
         client.close();
-        node.close();
     }
 
     @ParameterizedTest

@@ -18,35 +18,21 @@ import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.RecordSet;
 import dev.weir.api.v1.Subscription;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.SharedCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
 
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /// Tests the `Consume` stream, which lets a plain gRPC stub consume in a group, on three nodes.
 class ConsumeApiTest {
 
-    private static ThreeNodeCluster cluster;
-
-    @BeforeAll
-    static void start(@TempDir Path directory) {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
-    }
-
-    @AfterAll
-    static void stop() {
-        cluster.close();
-    }
+    @SharedCluster private static TestCluster cluster;
 
     @Test
     void streamReadsEverythingOnceAndNextStreamResumes() throws InterruptedException {

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.api.v1.ConsumeResponse;
 import dev.weir.api.v1.ConsumeStart;
 import dev.weir.api.v1.Subscription;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.client.NewTopic;
 import dev.weir.client.Producer;
@@ -39,14 +39,14 @@ import java.util.stream.IntStream;
 @Timeout(60)
 class ConsumeUntilEndTest {
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static WeirClient client;
     private static Producer producer;
 
     @BeforeAll
     static void startCluster(@TempDir Path directory) {
         cluster =
-                ThreeNodeCluster.start(directory, Map.of("log.retention.check.interval.ms", "100"));
+                TestCluster.ofThree(directory, Map.of("log.retention.check.interval.ms", "100"));
         client = WeirClient.connect("127.0.0.1:" + cluster.node(1).port());
         producer = client.producer(ProducerConfig.DEFAULT);
     }

@@ -12,6 +12,7 @@ import dev.weir.api.v1.ConsumeStart;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.Subscription;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.client.ClientException;
@@ -31,7 +32,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 
 /// Tests reads and consumer groups that reach a stored batch with a flipped bit. Offsets 2 to 4 are
 /// corrupt; offsets 0, 1 and 5 are intact.
@@ -44,7 +44,7 @@ class CorruptBatchTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
         var client = new TestApiClient(node.channel());
         var topic = client.createTopic("rots", 1);
         client.append(topic, batch("a", "b"));

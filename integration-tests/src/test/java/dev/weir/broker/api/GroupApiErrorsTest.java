@@ -13,6 +13,7 @@ import dev.weir.api.v1.DescribeGroupRequest;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.TransactRequest;
 import dev.weir.api.v1.TransactionServiceGrpc;
+import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.TestTransactionalProducer;
 import dev.weir.broker.error.ApiException;
@@ -23,30 +24,19 @@ import dev.weir.broker.net.PeerClient;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-
-import java.nio.file.Path;
-import java.util.Map;
 
 /// Tests the errors that the gRPC group service returns to group members and administrators.
 class GroupApiErrorsTest {
 
-    private static TestNode node;
+    @SharedCluster private static TestNode node;
 
     @BeforeAll
-    static void start(@TempDir Path directory) {
-        node = TestNode.start(directory, Map.of());
+    static void start() {
         AdminServiceGrpc.newBlockingStub(node.channel())
-                .createTopic(CreateTopicRequest.newBuilder().setName("t").setPartitions(2).build());
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
+                .createTopic(CreateTopicRequest.newBuilder().setName("group-errors").setPartitions(2).build());
     }
 
     @Test
@@ -60,7 +50,7 @@ class GroupApiErrorsTest {
                 .setGroup("pending")
                 .addOffsetsBuilder()
                 .getTopicBuilder()
-                .setName("t");
+                .setName("group-errors");
         transaction.write(request.build());
         var groups = GroupServiceGrpc.newBlockingStub(node.channel());
         var describe = DescribeGroupRequest.newBuilder().setGroup("pending").build();
@@ -82,13 +72,13 @@ class GroupApiErrorsTest {
 
     @Test
     void secondStreamOfMemberEndsFirst() {
-        var first = new TestGroupMember(node.channel(), TestGroupMember.of("moved", "t").build());
+        var first = new TestGroupMember(node.channel(), TestGroupMember.of("moved", "group-errors").build());
         var memberId = first.awaitPartitions(2).getMemberId();
 
         var again =
                 new TestGroupMember(
                         node.channel(),
-                        TestGroupMember.of("moved", "t").setMemberId(memberId).build());
+                        TestGroupMember.of("moved", "group-errors").setMemberId(memberId).build());
 
         again.awaitPartitions(2);
         assertThat(first.awaitError()).isEqualTo(ErrorReason.MEMBER_MOVED);
@@ -99,25 +89,25 @@ class GroupApiErrorsTest {
         var stubborn =
                 new TestGroupMember(
                         node.channel(),
-                        TestGroupMember.of("stubborn", "t").setRebalanceTimeoutMs(200).build(),
+                        TestGroupMember.of("stubborn", "group-errors").setRebalanceTimeoutMs(200).build(),
                         false);
         var memberId = stubborn.awaitPartitions(2).getMemberId();
 
         var other =
-                new TestGroupMember(node.channel(), TestGroupMember.of("stubborn", "t").build());
+                new TestGroupMember(node.channel(), TestGroupMember.of("stubborn", "group-errors").build());
 
         assertThat(stubborn.awaitError()).isEqualTo(ErrorReason.REBALANCE_TIMED_OUT);
         other.awaitPartitions(2);
         var late =
                 new TestGroupMember(
                         node.channel(),
-                        TestGroupMember.of("stubborn", "t").setMemberId(memberId).build());
+                        TestGroupMember.of("stubborn", "group-errors").setMemberId(memberId).build());
         assertThat(late.awaitError()).isEqualTo(ErrorReason.UNKNOWN_MEMBER);
     }
 
     @Test
     void rejectsCommitForUnassignedPartition() {
-        var member = new TestGroupMember(node.channel(), TestGroupMember.of("fenced", "t").build());
+        var member = new TestGroupMember(node.channel(), TestGroupMember.of("fenced", "group-errors").build());
         var assignment = member.awaitPartitions(2);
         var missing = AssignedPartition.newBuilder(assignment.getPartitions(0)).setPartition(7);
 
@@ -125,12 +115,12 @@ class GroupApiErrorsTest {
 
         var error = ApiErrorMapper.toError(response.getError());
         assertThat(error.reason()).isEqualTo(ErrorReason.FENCED_MEMBER_EPOCH);
-        assertThat(error.metadata()).containsEntry("rejected_partitions", "t-7");
+        assertThat(error.metadata()).containsEntry("rejected_partitions", "group-errors-7");
     }
 
     @Test
     void rejectsDuplicateInstanceId() {
-        var membership = TestGroupMember.of("static", "t").setInstanceId("a").build();
+        var membership = TestGroupMember.of("static", "group-errors").setInstanceId("a").build();
         new TestGroupMember(node.channel(), membership).awaitPartitions(2);
 
         assertThat(new TestGroupMember(node.channel(), membership).awaitError())
@@ -139,7 +129,7 @@ class GroupApiErrorsTest {
 
     @Test
     void rejectsDeletionOfNonEmptyOrUnknownGroup() {
-        new TestGroupMember(node.channel(), TestGroupMember.of("busy", "t").build())
+        new TestGroupMember(node.channel(), TestGroupMember.of("busy", "group-errors").build())
                 .awaitPartitions(2);
 
         assertThat(deleteError("busy")).isEqualTo(ErrorReason.GROUP_NOT_EMPTY);

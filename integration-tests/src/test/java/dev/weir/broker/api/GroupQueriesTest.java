@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.BrokerNode;
-import dev.weir.broker.TestNode;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.client.ClientException;
 import dev.weir.client.GroupListing;
 import dev.weir.client.NewTopic;
@@ -14,6 +13,7 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,7 +37,7 @@ class GroupQueriesTest {
 
     @Test
     void queriesAboutUnknownGroupCreateNothing() {
-        try (var node = TestNode.start(directory, Map.of());
+        try (var node = TestCluster.singleNode(directory);
                 var client = connect(node.node())) {
             var admin = client.admin();
             admin.createTopic(NewTopic.of("t", 1), false);
@@ -60,8 +60,9 @@ class GroupQueriesTest {
     }
 
     @Test
+    @Tag("long")
     void listIncludesEveryGroupWhileCoordinatorsChange() {
-        try (var cluster = ThreeNodeCluster.start(directory, Map.of());
+        try (var cluster = TestCluster.ofThree(directory);
                 var client = connect(cluster.node(1))) {
             // Given groups in nearly every partition of the offsets topic
             var admin = client.admin();

@@ -17,6 +17,8 @@ import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
+import dev.weir.broker.SharedCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.error.ErrorReason;
 
@@ -36,9 +38,11 @@ import java.util.Map;
 /// shutdown.
 class NodeLimitsTest {
 
+    @SharedCluster private static TestNode shared;
+
     @Test
     void endsIdleStreams(@TempDir Path directory) {
-        try (var node = TestNode.start(directory, Map.of("stream.idle.ms", "200"))) {
+        try (var node = TestCluster.singleNode(directory, Map.of("stream.idle.ms", "200"))) {
             var client = new TestApiClient(node.channel());
             var topic = client.createTopic("quiet", 1);
             var produce = produce(node);
@@ -52,29 +56,27 @@ class NodeLimitsTest {
     }
 
     @Test
-    void rejectsMessageAboveTransportLimit(@TempDir Path directory) {
-        try (var node = TestNode.start(directory, Map.of())) {
-            var client = new TestApiClient(node.channel());
-            var topic = client.createTopic("huge", 1);
-            var huge =
-                    AppendRequest.newBuilder()
-                            .setTopic(topic)
-                            .setPartition(0)
-                            .setRecordBatch(ByteString.copyFrom(new byte[5 << 20]))
-                            .build();
+    void rejectsMessageAboveTransportLimit() {
+        var client = new TestApiClient(shared.channel());
+        var topic = client.createTopic("huge", 1);
+        var huge =
+                AppendRequest.newBuilder()
+                        .setTopic(topic)
+                        .setPartition(0)
+                        .setRecordBatch(ByteString.copyFrom(new byte[5 << 20]))
+                        .build();
 
-            var rejection =
-                    catchThrowableOfType(
-                            StatusRuntimeException.class, () -> client.produce().append(huge));
+        var rejection =
+                catchThrowableOfType(
+                        StatusRuntimeException.class, () -> client.produce().append(huge));
 
-            assertThat(rejection.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-            assertThat(client.append(topic, batch("small")).getBaseOffset()).isZero();
-        }
+        assertThat(rejection.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        assertThat(client.append(topic, batch("small")).getBaseOffset()).isZero();
     }
 
     @Test
     void reportsServingAndEndsStreamsOnStop(@TempDir Path directory) {
-        var node = TestNode.start(directory, Map.of());
+        var node = TestCluster.singleNode(directory);
         var client = new TestApiClient(node.channel());
         var topic = client.createTopic("stops", 1);
         var health = HealthGrpc.newBlockingStub(node.channel());

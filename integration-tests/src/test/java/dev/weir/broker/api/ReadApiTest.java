@@ -19,38 +19,28 @@ import dev.weir.api.v1.Sequence;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.StoredRecord;
 import dev.weir.api.v1.TopicRef;
+import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.record.Murmur2;
 
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /// Tests the unary gRPC calls `Append`, `Read` and `ListOffsets` on a single node.
 class ReadApiTest {
 
-    @TempDir private static Path directory;
-    private static TestNode node;
+    @SharedCluster private static TestNode node;
     private static TestApiClient client;
 
     @BeforeAll
     static void start() {
-        node = TestNode.start(directory, Map.of());
         client = new TestApiClient(node.channel());
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
     }
 
     @Test

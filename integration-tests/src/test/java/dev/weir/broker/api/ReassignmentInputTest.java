@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.api.v1.ReassignPartitionsRequest;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.ReassignmentTarget;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.client.ClientException;
@@ -35,7 +36,7 @@ class ReassignmentInputTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
         client = WeirClient.connect("127.0.0.1:" + node.node().port());
         client.admin().createTopic(NewTopic.of("t", 1), false);
         admin = client.admin().reassignments();

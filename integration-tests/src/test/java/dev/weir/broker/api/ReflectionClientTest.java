@@ -12,6 +12,7 @@ import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
 
+import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 
 import io.grpc.CallOptions;
@@ -25,10 +26,8 @@ import io.grpc.reflection.v1.ServiceResponse;
 import io.grpc.stub.ClientCalls;
 
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -38,38 +37,38 @@ import java.util.Map;
 /// and builds its requests from JSON.
 class ReflectionClientTest {
 
+    @SharedCluster private static TestNode node;
+
     @Test
-    void appendsAndReadsUsingOnlyReflectionAndJson(@TempDir Path directory) throws Exception {
-        try (var node = TestNode.start(directory, Map.of())) {
-            var client = new ReflectionClient(node.channel());
-            var value =
-                    Base64.getEncoder()
-                            .encodeToString("h\u00e9llo".getBytes(StandardCharsets.UTF_8));
+    void appendsAndReadsUsingOnlyReflectionAndJson() throws Exception {
+        var client = new ReflectionClient(node.channel());
+        var value =
+                Base64.getEncoder()
+                        .encodeToString("h\u00e9llo".getBytes(StandardCharsets.UTF_8));
 
-            assertThat(client.services())
-                    .contains(
-                            "weir.v1.ProduceService",
-                            "weir.v1.FetchService",
-                            "weir.v1.MetadataService",
-                            "weir.v1.AdminService",
-                            "grpc.health.v1.Health");
-            client.call(
-                    "weir.v1.AdminService", "CreateTopic", "{name: 'greetings', partitions: 1}");
-            var appended =
-                    client.call(
-                            "weir.v1.ProduceService",
-                            "Append",
-                            "{topic: {name: 'greetings'}, records: {records: [{value: '%s'}]}}"
-                                    .formatted(value));
-            var read =
-                    client.call(
-                            "weir.v1.FetchService",
-                            "Read",
-                            "{topic: {name: 'greetings'}, start: {earliest: true}}");
+        assertThat(client.services())
+                .contains(
+                        "weir.v1.ProduceService",
+                        "weir.v1.FetchService",
+                        "weir.v1.MetadataService",
+                        "weir.v1.AdminService",
+                        "grpc.health.v1.Health");
+        client.call(
+                "weir.v1.AdminService", "CreateTopic", "{name: 'greetings', partitions: 1}");
+        var appended =
+                client.call(
+                        "weir.v1.ProduceService",
+                        "Append",
+                        "{topic: {name: 'greetings'}, records: {records: [{value: '%s'}]}}"
+                                .formatted(value));
+        var read =
+                client.call(
+                        "weir.v1.FetchService",
+                        "Read",
+                        "{topic: {name: 'greetings'}, start: {earliest: true}}");
 
-            assertThat(appended).contains("\"durability\":\"DURABILITY_FSYNC\"");
-            assertThat(read).contains("\"value\":\"" + value + "\"");
-        }
+        assertThat(appended).contains("\"durability\":\"DURABILITY_FSYNC\"");
+        assertThat(read).contains("\"value\":\"" + value + "\"");
     }
 
     private static final class ReflectionClient {

@@ -27,7 +27,7 @@ import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.Subscribe;
 import dev.weir.api.v1.TopicDescription;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
 
 import io.grpc.ManagedChannel;
@@ -43,7 +43,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
@@ -55,7 +54,7 @@ class RequestForwardingTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static TopicRef topic;
 
     /// A partition, its leader, and a client of another node.
@@ -63,7 +62,7 @@ class RequestForwardingTest {
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
+        cluster = TestCluster.ofThree(directory);
         topic = topic("elsewhere");
     }
 

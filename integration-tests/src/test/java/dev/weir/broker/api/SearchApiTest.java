@@ -16,20 +16,17 @@ import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.RecordSet;
 import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.TopicRef;
+import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 
 import io.grpc.StatusRuntimeException;
 
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.LongStream;
 
 /// Tests the `Search` call, which scans a partition from the newest record to the oldest. It must
@@ -39,12 +36,11 @@ class SearchApiTest {
     private static final int RECORDS = 5_000;
     private static final int RECORDS_PER_BATCH = 37;
 
-    private static TestNode node;
+    @SharedCluster private static TestNode node;
 
     @BeforeAll
-    static void start(@TempDir Path directory) {
-        node = TestNode.start(directory, Map.of());
-        for (var name : List.of("orders", "empty")) {
+    static void start() {
+        for (var name : List.of("search-orders", "search-empty")) {
             AdminServiceGrpc.newBlockingStub(node.channel())
                     .createTopic(
                             CreateTopicRequest.newBuilder().setName(name).setPartitions(1).build());
@@ -66,16 +62,11 @@ class SearchApiTest {
             ProduceServiceGrpc.newBlockingStub(node.channel())
                     .append(
                             AppendRequest.newBuilder()
-                                    .setTopic(TopicRef.newBuilder().setName("orders"))
+                                    .setTopic(TopicRef.newBuilder().setName("search-orders"))
                                     .setPartition(0)
                                     .setRecords(records)
                                     .build());
         }
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
     }
 
     private static SearchRequest.Builder search(String topic, String filter) {
@@ -102,7 +93,7 @@ class SearchApiTest {
 
     @Test
     void findsEveryRecordOnceNewestFirst() {
-        assertThat(all(search("orders", "").setMaxRecords(100)))
+        assertThat(all(search("search-orders", "").setMaxRecords(100)))
                 .extracting(each -> each.getRecord().getOffset())
                 .containsExactlyElementsOf(
                         LongStream.range(0, RECORDS).map(i -> RECORDS - 1 - i).boxed().toList());
@@ -110,23 +101,23 @@ class SearchApiTest {
 
     @Test
     void filterReturnsOnlyMatchesAtAnyOffset() {
-        assertThat(all(search("orders", "value.n >= 4998")))
+        assertThat(all(search("search-orders", "value.n >= 4998")))
                 .extracting(each -> each.getRecord().getOffset())
                 .containsExactly(4_999L, 4_998L);
-        assertThat(all(search("orders", "value.n == 0")))
+        assertThat(all(search("search-orders", "value.n == 0")))
                 .extracting(each -> each.getRecord().getOffset())
                 .containsExactly(0L);
     }
 
     @Test
     void stopsAtRecordsOlderThanSince() {
-        assertThat(all(search("orders", "").setSinceMs(1_000_000L + 4_900).setMaxRecords(1_000)))
+        assertThat(all(search("search-orders", "").setSinceMs(1_000_000L + 4_900).setMaxRecords(1_000)))
                 .hasSize(100);
     }
 
     @Test
     void truncatesLongValueAndReportsItsSize() {
-        var first = all(search("orders", "value.n == 7").setMaxValueBytes(10)).getFirst();
+        var first = all(search("search-orders", "value.n == 7").setMaxValueBytes(10)).getFirst();
 
         assertThat(first.getRecord().getValue().toStringUtf8()).isEqualTo("{\"n\":7,\"pa");
         assertThat(first.getValueBytes()).isEqualTo(216);
@@ -134,12 +125,12 @@ class SearchApiTest {
 
     @Test
     void emptyPartitionReturnsNothing() {
-        assertThat(all(search("empty", "anything"))).isEmpty();
+        assertThat(all(search("search-empty", "anything"))).isEmpty();
     }
 
     @Test
     void rejectsInvalidFilter() {
-        assertThatThrownBy(() -> all(search("orders", "/(/")))
+        assertThatThrownBy(() -> all(search("search-orders", "/(/")))
                 .isInstanceOf(StatusRuntimeException.class)
                 .hasMessageContaining("filter");
     }
@@ -161,11 +152,11 @@ class SearchApiTest {
 
     @Test
     void reportsRecordsTooLargeForThePatternAndSearchesPastThem() {
-        createTopic("large", List.of("aab", "a".repeat(900_000), "ab"));
+        createTopic("search-large", List.of("aab", "a".repeat(900_000), "ab"));
 
         var response =
                 FetchServiceGrpc.newBlockingStub(node.channel())
-                        .search(search("large", "/a{0,1000}b/").build());
+                        .search(search("search-large", "/a{0,1000}b/").build());
 
         assertThat(response.getRecordsList())
                 .extracting(each -> each.getRecord().getOffset())
@@ -176,7 +167,7 @@ class SearchApiTest {
 
     @Test
     void expensivePatternSearchesLessPerCallAndStillFindsEveryMatch() {
-        var request = search("orders", "/:\\d*00,|y{1000}/");
+        var request = search("search-orders", "/:\\d*00,|y{1000}/");
 
         var first = FetchServiceGrpc.newBlockingStub(node.channel()).search(request.build());
 
@@ -189,10 +180,10 @@ class SearchApiTest {
 
     @Test
     void findsEveryLargeRecordOnceWhenAStretchExceedsTheLimits() {
-        createTopic("wide", Collections.nCopies(8, "x".repeat(900_000)));
+        createTopic("search-wide", Collections.nCopies(8, "x".repeat(900_000)));
 
         for (var filter : List.of("", "/x|y{30}/")) {
-            assertThat(all(search("wide", filter).setMaxValueBytes(1 << 20)))
+            assertThat(all(search("search-wide", filter).setMaxValueBytes(1 << 20)))
                     .extracting(each -> each.getRecord().getOffset())
                     .containsExactly(7L, 6L, 5L, 4L, 3L, 2L, 1L, 0L);
         }

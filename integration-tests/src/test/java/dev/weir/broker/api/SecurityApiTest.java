@@ -22,6 +22,7 @@ import dev.weir.api.v1.SecurityChange;
 import dev.weir.api.v1.SecurityServiceGrpc;
 import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.api.v1.WhoAmIResponse;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.ClientException;
 import dev.weir.client.SecurityAdmin;
@@ -55,7 +56,7 @@ class SecurityApiTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
         client = WeirClient.connect("127.0.0.1:" + node.node().port());
         security = client.admin().security();
     }

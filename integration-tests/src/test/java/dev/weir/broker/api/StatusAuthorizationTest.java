@@ -24,7 +24,7 @@ import dev.weir.api.v1.ListReassignmentsRequest;
 import dev.weir.api.v1.ReassignPartitionsRequest;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.SearchGroupsRequest;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.admin.wire.NodeStorageCodec;
 import dev.weir.broker.admin.wire.RemoteReplicaSalvage;
 import dev.weir.broker.error.ApiException;
@@ -52,7 +52,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -71,7 +70,7 @@ class StatusAuthorizationTest {
             TestCallers.client("stranger", RequestContext.NO_DEADLINE);
 
     private static volatile boolean hidesSecrets;
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static ManagedChannel internal;
     private static PeerClient peers;
 
@@ -87,7 +86,7 @@ class StatusAuthorizationTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
+        cluster = TestCluster.ofThree(directory);
         cluster.useAuthorizer(StatusAuthorizationTest::allows);
         cluster.createTopic("open", 1);
         cluster.createTopic("secret", 1);
@@ -108,8 +107,8 @@ class StatusAuthorizationTest {
                         .putSet(ConfigKeys.REPLICA_BALANCE_ON_JOIN_ENABLE.name(), "false");
         noBalance.getScopeBuilder().setCluster(true);
         client.admin().alterConfigs(noBalance.build());
-        cluster.startObserver(4, directory);
-        cluster.startObserver(5, directory);
+        cluster.startObserver(4);
+        cluster.startObserver(5);
         cluster.stop(5);
         cluster.awaitMetadataSync();
         internal =

@@ -12,7 +12,7 @@ import dev.weir.api.v1.ExplainServiceGrpc.ExplainServiceBlockingStub;
 import dev.weir.api.v1.FindingCode;
 import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.FrozenMetadataSource;
-import dev.weir.broker.TestNode;
+import dev.weir.broker.TestNodeSettings;
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.explain.ExplainService;
@@ -152,7 +152,7 @@ class UnreachableLeaderTest {
                 new OffsetLookupService(resolver, router, peers),
                 peers,
                 new EffectiveConfigs(
-                        BrokerConfig.of(TestNode.settings(directory, UUID.randomUUID()))),
+                        BrokerConfig.of(TestNodeSettings.ofSingleNode(directory, UUID.randomUUID()))),
                 ForkJoinPool.commonPool(),
                 () -> FlushActivity.NONE,
                 () -> "");

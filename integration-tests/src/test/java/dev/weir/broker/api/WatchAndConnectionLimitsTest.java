@@ -14,6 +14,7 @@ import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.api.v1.WatchMetadataResponse;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.error.ErrorReason;
@@ -43,7 +44,7 @@ class WatchAndConnectionLimitsTest {
 
     @Test
     void rejectsCallsOnConnectionAboveLimit() {
-        try (var node = TestNode.start(directory, Map.of("max.connections", "1"))) {
+        try (var node = TestCluster.singleNode(directory, Map.of("max.connections", "1"))) {
             var first = new TestApiClient(node.channel());
             var request = GetServerInfoRequest.getDefaultInstance();
             first.metadata().getServerInfo(request);
@@ -65,7 +66,7 @@ class WatchAndConnectionLimitsTest {
                 Map.of(
                         "connection.calls.max",
                         String.valueOf(MetadataReadService.MAX_WATCHES + 10));
-        try (var node = TestNode.start(directory, settings)) {
+        try (var node = TestCluster.singleNode(directory, settings)) {
             var watches = new ArrayList<RecordedStream<?, WatchMetadataResponse>>();
             for (int i = 0; i < MetadataReadService.MAX_WATCHES; i++) {
                 watches.add(watch(node.channel(), true));
@@ -81,7 +82,7 @@ class WatchAndConnectionLimitsTest {
 
     @Test
     void endsWatchThatIsReadTooSlowly() throws Exception {
-        try (var node = TestNode.start(directory, Map.of())) {
+        try (var node = TestCluster.singleNode(directory)) {
             var topic = new TestApiClient(node.channel()).createTopic("busy", 1);
             var small =
                     NettyChannelBuilder.forAddress("127.0.0.1", node.node().port())

@@ -23,11 +23,11 @@ import javax.net.ssl.TrustManager;
 
 /// An HTTP client of the console that sends a fixed set of headers. Immutable. JSON is written with
 /// single quotes.
-record ConsoleClient(HttpClient http, String base, Map<String, String> headers) {
+public record ConsoleClient(HttpClient http, String base, Map<String, String> headers) {
 
     /// Returns a client that trusts the profile's authority, and presents its certificate if it has
     /// one.
-    static ConsoleClient of(String base, Path profile) {
+    public static ConsoleClient of(String base, Path profile) {
         var files = new ReloadingTls(profile, _ -> {});
         try {
             var context = SSLContext.getInstance("TLS");
@@ -52,12 +52,12 @@ record ConsoleClient(HttpClient http, String base, Map<String, String> headers) 
         return new ConsoleClient(http, base, all);
     }
 
-    ConsoleClient asBrowser() {
+    public ConsoleClient asBrowser() {
         return with("User-Agent", "Mozilla/5.0").with("Sec-Fetch-Site", "same-origin");
     }
 
     /// Returns a browser with the cookie of a new session.
-    ConsoleClient signIn(String json) {
+    public ConsoleClient signIn(String json) {
         var response = asBrowser().post("login", json);
         assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
         var cookie = response.headers().firstValue("Set-Cookie").orElseThrow();
@@ -68,13 +68,13 @@ record ConsoleClient(HttpClient http, String base, Map<String, String> headers) 
         return send(request(path), HttpResponse.BodyHandlers.ofString());
     }
 
-    HttpResponse<String> post(String path, String json) {
+    public HttpResponse<String> post(String path, String json) {
         var body = HttpRequest.BodyPublishers.ofString(json.replace('\'', '"'));
         return send(request(path).POST(body), HttpResponse.BodyHandlers.ofString());
     }
 
     /// Makes a call that must succeed, and returns its response.
-    String call(String method, String json) {
+    public String call(String method, String json) {
         var response = post("weir.v1." + method, json);
         assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
         return response.body();

@@ -15,8 +15,10 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 
 import dev.weir.broker.TestCertificates;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.security.Principal;
+import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -64,7 +66,7 @@ class ConsoleLoginTest {
         var keys =
                 Files.writeString(
                         directory.resolve("jwks.json"), new JWKSet(signingKey).toString());
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         node =
                 startNode(
                         "main",
@@ -104,7 +106,7 @@ class ConsoleLoginTest {
         settings.put("tls.dir", tlsDir.toString());
         settings.put("console.enable", "true");
         settings.put("console.address", "127.0.0.1:" + port);
-        return TestNode.start(directory.resolve(name), settings);
+        return TestCluster.singleNode(directory.resolve(name), settings);
     }
 
     private static void append(String topic) {
@@ -471,7 +473,7 @@ class ConsoleLoginTest {
 
     @Test
     void unattendedRefreshesDoNotExtendSession() {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         try (var _ = startNode("idle", port, Map.of("console.session.idle.ms", "2000"))) {
             var client =
                     new ConsoleClient(
@@ -491,7 +493,7 @@ class ConsoleLoginTest {
 
     @Test
     void plainConsoleStillAsksForLogin() throws JOSEException {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         try (var _ =
                 startNode(
                         "plain",
@@ -520,7 +522,7 @@ class ConsoleLoginTest {
 
     @Test
     void openClientListenerNeedsNoLogin() {
-        int port = TestNode.freePort();
+        int port = FreePorts.next();
         try (var _ = startNode("open", port, Map.of("insecure.listeners", "client"))) {
             var browser =
                     new ConsoleClient(

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.BrokerStartException;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
+import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -41,10 +43,10 @@ class ConsoleServerTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        port = TestNode.freePort();
-        metricsPort = TestNode.freePort();
+        port = FreePorts.next();
+        metricsPort = FreePorts.next();
         node =
-                TestNode.start(
+                TestCluster.singleNode(
                         directory,
                         Map.of(
                                 "console.enable",
@@ -312,7 +314,7 @@ class ConsoleServerTest {
 
             assertThatThrownBy(
                             () ->
-                                    TestNode.start(
+                                    TestCluster.singleNode(
                                             directory,
                                             Map.of(
                                                     "console.enable",

@@ -3,7 +3,7 @@ package dev.weir.broker.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.TestNode;
+import dev.weir.broker.TestCluster;
 import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
@@ -16,14 +16,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 
 /// Tests requests that reach a group coordinator before it has loaded its groups.
 class CoordinatorLoadingTest {
 
     @Test
     void offsetFetchWaitsForANewCoordinator(@TempDir Path directory) {
-        try (var node = TestNode.start(directory, Map.of());
+        try (var node = TestCluster.singleNode(directory);
                 var kafka = new RawKafkaClient(node.node().port())) {
             var fetch = new OffsetFetchRequestData().setGroupId("first").setTopics(null);
 

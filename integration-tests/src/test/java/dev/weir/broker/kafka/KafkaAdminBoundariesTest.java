@@ -3,6 +3,7 @@ package dev.weir.broker.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
@@ -76,7 +77,7 @@ class KafkaAdminBoundariesTest {
 
     @BeforeAll
     static void start() {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
     }
 
     @AfterAll

@@ -4,6 +4,7 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
@@ -57,7 +58,7 @@ class KafkaAdminSemanticsTest {
 
     @BeforeAll
     static void start() {
-        node = TestNode.start(directory, Map.of("offsets.retention.ms", "90000"));
+        node = TestCluster.singleNode(directory, Map.of("offsets.retention.ms", "90000"));
         admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + node.node().port()));
     }
 

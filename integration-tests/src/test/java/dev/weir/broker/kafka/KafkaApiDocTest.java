@@ -4,6 +4,7 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.GeneratedDocChecker;
+import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.kafka.KafkaFrameCodec;
@@ -14,7 +15,6 @@ import io.netty.buffer.ByteBufAllocator;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -23,7 +23,6 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 
 /// Checks that the table in `docs/guides/kafka.md` lists the APIs and versions in a node's
 /// `ApiVersions` response.
@@ -31,7 +30,7 @@ class KafkaApiDocTest {
 
     private static final String TABLE = "<!-- A test writes this table. -->\n";
 
-    @TempDir private Path directory;
+    @SharedCluster private static TestNode node;
 
     @Test
     void docListsSupportedApisAndVersions() throws IOException {
@@ -39,16 +38,14 @@ class KafkaApiDocTest {
         assertThat(page).contains(TABLE);
         var prefix = page.substring(0, page.indexOf(TABLE) + TABLE.length());
         var table = new StringBuilder("\n| request | key | versions |\n|---|---:|---|\n");
-        try (var node = TestNode.start(directory, Map.of())) {
-            for (var api : versions(node.node().port()).apiKeys()) {
-                table.append(
-                        "| %s | %d | %d to %d |%n"
-                                .formatted(
-                                        KafkaApiNames.of(KafkaApi.find(api.apiKey()).orElseThrow()),
-                                        api.apiKey(),
-                                        api.minVersion(),
-                                        api.maxVersion()));
-            }
+        for (var api : versions(node.node().port()).apiKeys()) {
+            table.append(
+                    "| %s | %d | %d to %d |%n"
+                            .formatted(
+                                    KafkaApiNames.of(KafkaApi.find(api.apiKey()).orElseThrow()),
+                                    api.apiKey(),
+                                    api.minVersion(),
+                                    api.maxVersion()));
         }
 
         GeneratedDocChecker.check("guides/kafka.md", prefix + table);

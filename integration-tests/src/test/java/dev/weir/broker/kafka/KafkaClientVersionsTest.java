@@ -3,11 +3,9 @@ package dev.weir.broker.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
@@ -16,7 +14,6 @@ import java.net.URI;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /// Runs [KafkaSmokeApplication] with old versions of the Kafka Java client, because applications
@@ -26,19 +23,8 @@ import java.util.function.UnaryOperator;
 /// fails on responses that both older and newer clients accept.
 class KafkaClientVersionsTest {
 
-    @TempDir private static Path directory;
 
-    private static TestNode node;
-
-    @BeforeAll
-    static void start() {
-        node = TestNode.start(directory, Map.of());
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
-    }
+    @SharedCluster private static TestNode node;
 
     @ParameterizedTest
     @ValueSource(strings = {"2.1.1", "3.7.2"})

@@ -4,7 +4,7 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
@@ -47,13 +47,13 @@ class KafkaConfigsTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static String bootstrap;
     private static Admin admin;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of("auto.create.topics.enable", "true"));
+        cluster = TestCluster.ofThree(directory, Map.of("auto.create.topics.enable", "true"));
         bootstrap = "127.0.0.1:" + cluster.node(1).port();
         admin = Admin.create(Map.of("bootstrap.servers", bootstrap));
     }

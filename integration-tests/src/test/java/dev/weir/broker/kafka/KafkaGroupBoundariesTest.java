@@ -3,6 +3,7 @@ package dev.weir.broker.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
@@ -61,7 +62,7 @@ class KafkaGroupBoundariesTest {
 
     @BeforeAll
     static void start() throws Exception {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
         try (var admin =
                 Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + node.node().port()))) {
             // The first lookup creates the offsets topic, and listing waits until all of it is

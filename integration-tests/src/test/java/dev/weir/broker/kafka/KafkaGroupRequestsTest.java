@@ -4,6 +4,7 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.kafka.KafkaApi;
 
@@ -78,7 +79,7 @@ class KafkaGroupRequestsTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
         port = node.node().port();
         admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + port));
         topicId =

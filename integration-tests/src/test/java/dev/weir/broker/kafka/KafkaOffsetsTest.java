@@ -3,6 +3,7 @@ package dev.weir.broker.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
@@ -26,31 +27,26 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEnd
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
 /// Tests Kafka's `ListOffsets` and `OffsetForLeaderEpoch` requests on a single node.
 class KafkaOffsetsTest {
 
-    private static final TopicPartition RECORDS = new TopicPartition("timed", 0);
-    private static final TopicPartition EMPTY = new TopicPartition("empty", 0);
+    private static final TopicPartition RECORDS = new TopicPartition("offsets-timed", 0);
+    private static final TopicPartition EMPTY = new TopicPartition("offsets-empty", 0);
     private static final long START_MS = System.currentTimeMillis() - 3_600_000;
 
-    @TempDir private static Path directory;
 
-    private static TestNode node;
+    @SharedCluster private static TestNode node;
     private static Map<String, Object> config;
     private static int epoch;
 
     @BeforeAll
     static void start() throws Exception {
-        node = TestNode.start(directory, Map.of());
         var bootstrap = "127.0.0.1:" + node.node().port();
         config = Map.of("bootstrap.servers", bootstrap);
         try (var client = WeirClient.connect(bootstrap);
@@ -66,11 +62,6 @@ class KafkaOffsetsTest {
             }
             epoch = client.admin().describeTopic(RECORDS.topic()).partitions().get(0).leaderEpoch();
         }
-    }
-
-    @AfterAll
-    static void stop() {
-        node.close();
     }
 
     @Test

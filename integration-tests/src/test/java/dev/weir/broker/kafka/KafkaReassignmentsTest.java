@@ -4,7 +4,7 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterPartitionReassignmentsOptions;
@@ -34,12 +34,12 @@ import java.util.Set;
 @Tag("long")
 class KafkaReassignmentsTest {
     @TempDir private static Path directory;
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static Admin admin;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
+        cluster = TestCluster.ofThree(directory);
         cluster.stop(3);
         admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + cluster.node(1).port()));
     }

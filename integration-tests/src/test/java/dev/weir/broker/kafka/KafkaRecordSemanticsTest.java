@@ -3,6 +3,7 @@ package dev.weir.broker.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
@@ -30,14 +31,12 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -50,15 +49,13 @@ class KafkaRecordSemanticsTest {
     private static final byte[] BYTES = new byte[100];
     private static final AtomicInteger TOPICS = new AtomicInteger();
 
-    @TempDir private static Path directory;
 
-    private static TestNode node;
+    @SharedCluster private static TestNode node;
     private static WeirClient weir;
     private static RawKafkaClient client;
 
     @BeforeAll
     static void start() {
-        node = TestNode.start(directory, Map.of());
         weir = WeirClient.connect("127.0.0.1:" + node.node().port());
         client = new RawKafkaClient(node.node().port());
     }
@@ -67,7 +64,6 @@ class KafkaRecordSemanticsTest {
     static void stop() {
         client.close();
         weir.close();
-        node.close();
     }
 
     @ParameterizedTest

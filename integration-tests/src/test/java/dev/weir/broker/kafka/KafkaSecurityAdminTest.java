@@ -6,6 +6,7 @@ import static dev.weir.broker.security.TestAcls.binding;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.kafka.KafkaApi;
 
@@ -48,7 +49,7 @@ class KafkaSecurityAdminTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
         admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + node.node().port()));
     }
 

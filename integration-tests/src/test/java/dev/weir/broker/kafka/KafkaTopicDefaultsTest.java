@@ -4,6 +4,7 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -35,7 +36,7 @@ class KafkaTopicDefaultsTest {
     @BeforeAll
     static void start() {
         node =
-                TestNode.start(
+                TestCluster.singleNode(
                         directory,
                         Map.of("num.partitions", "4", "auto.create.topics.enable", "true"));
         admin = Admin.create(connection(node));
@@ -84,7 +85,7 @@ class KafkaTopicDefaultsTest {
 
     @Test
     void configuredReplicationFactorIsNeverLowered(@TempDir Path other) throws Exception {
-        try (var strict = TestNode.start(other, Map.of("default.replication.factor", "2"));
+        try (var strict = TestCluster.singleNode(other, Map.of("default.replication.factor", "2"));
                 var client = Admin.create(connection(strict))) {
             assertThat(brokerConfig(client, "default.replication.factor").value()).isEqualTo("2");
             assertThatThrownBy(() -> client.createTopics(List.of(withDefaults("t"))).all().get())

@@ -6,6 +6,7 @@ import static dev.weir.broker.kafka.RawTransactionalProducer.TIMEOUT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -40,7 +41,7 @@ class KafkaTransactionalProducerTest {
 
     @BeforeAll
     static void start() {
-        node = TestNode.start(directory, Map.of("transactional.id.expiration.ms", "1000"));
+        node = TestCluster.singleNode(directory, Map.of("transactional.id.expiration.ms", "1000"));
         bootstrap = "127.0.0.1:" + node.node().port();
         admin = Admin.create(Map.of("bootstrap.servers", bootstrap));
     }

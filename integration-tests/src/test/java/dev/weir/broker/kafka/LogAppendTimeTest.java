@@ -4,7 +4,7 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.StoredRecord;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
@@ -40,14 +40,14 @@ class LogAppendTimeTest {
 
     @TempDir private static Path directory;
 
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
     private static WeirClient client;
     private static String bootstrap;
 
     @BeforeAll
     static void start() {
         cluster =
-                ThreeNodeCluster.start(
+                TestCluster.ofThree(
                         directory, Map.of("message.timestamp.type", "LogAppendTime"));
         bootstrap = "127.0.0.1:" + cluster.node(1).port();
         client = WeirClient.connect(bootstrap);

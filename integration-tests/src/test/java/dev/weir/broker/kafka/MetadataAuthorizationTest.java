@@ -4,10 +4,8 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.weir.broker.BrokerNode;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
-import dev.weir.broker.config.BrokerConfig;
-import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
@@ -16,6 +14,7 @@ import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
+import dev.weir.testkit.FreePorts;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
@@ -55,8 +54,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
-import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -69,29 +68,26 @@ class MetadataAuthorizationTest {
     private static final List<RequestContext> TOPIC_CALLERS = new CopyOnWriteArrayList<>();
 
     private static volatile Predicate<Authorizer.Action> isDenied = _ -> false;
-    private static BrokerNode node;
+    private static TestNode node;
     private static WeirClient client;
     private static RawKafkaClient kafka;
     private static int consolePort;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        consolePort = TestNode.freePort();
-        var settings = TestNode.settings(directory, UUID.randomUUID());
-        settings.put("auto.create.topics.enable", "true");
-        settings.put("console.enable", "true");
-        settings.put("console.address", "127.0.0.1:" + consolePort);
-        var config = BrokerConfig.of(settings);
-        TestNode.format(config);
+        consolePort = FreePorts.next();
+        var settings =
+                Map.of(
+                        "auto.create.topics.enable", "true",
+                        "console.enable", "true",
+                        "console.address", "127.0.0.1:" + consolePort);
         node =
-                BrokerNode.launch(
-                        config,
-                        (_, _) -> {},
-                        Authenticator.NONE,
-                        MetadataAuthorizationTest::allows);
-        node.awaitReady();
-        client = WeirClient.connect("127.0.0.1:" + node.port());
-        kafka = new RawKafkaClient(node.port());
+                TestCluster.builder(directory)
+                        .settings(settings)
+                        .authorizer(MetadataAuthorizationTest::allows)
+                        .startSingleNode();
+        client = WeirClient.connect(node.address());
+        kafka = new RawKafkaClient(node.node().port());
         create("open");
         create("copy");
     }
@@ -231,7 +227,7 @@ class MetadataAuthorizationTest {
     void clientListsAndUsesItsTopicsWithoutPermissionToDescribeCluster() throws Exception {
         isDenied = new Authorizer.Action(Operation.DESCRIBE, new Resource.Cluster())::equals;
 
-        try (var fresh = WeirClient.connect("127.0.0.1:" + node.port())) {
+        try (var fresh = WeirClient.connect(node.address())) {
             produce(fresh);
             assertThat(fresh.admin().describeCluster().brokers()).hasSize(1);
             assertThat(fresh.admin().metadata(OptionalLong.empty()).getImage().getTopicsList())

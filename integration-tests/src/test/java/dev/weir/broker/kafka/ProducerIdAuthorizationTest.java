@@ -4,19 +4,13 @@ package dev.weir.broker.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.InitProducerRequest;
-import dev.weir.broker.BrokerNode;
-import dev.weir.broker.TestNode;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.api.TestApiClient;
-import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.kafka.KafkaApi;
-
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
@@ -28,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// Tests that both protocols apply Kafka's rule for who gets a producer id (KIP-679).
@@ -39,41 +32,31 @@ class ProducerIdAuthorizationTest {
 
     @Test
     void producerIdRequiresIdempotentWriteOnClusterOrWriteOnAnyTopic(@TempDir Path directory) {
-        var config = BrokerConfig.of(TestNode.settings(directory, UUID.randomUUID()));
-        TestNode.format(config);
         Authorizer authorizer =
                 (_, action) ->
                         !Set.of(Operation.WRITE, Operation.IDEMPOTENT_WRITE)
                                         .contains(action.operation())
                                 || writable.contains(action.resource());
-        try (var node = BrokerNode.launch(config, (_, _) -> {}, Authenticator.NONE, authorizer)) {
-            node.awaitReady();
-            var channel =
-                    Grpc.newChannelBuilder(
-                                    "127.0.0.1:" + node.port(), InsecureChannelCredentials.create())
-                            .build();
-            try (var kafka = new RawKafkaClient(node.port())) {
-                var grpc = new TestApiClient(channel);
-                grpc.createTopic("orders", 1);
-                grpc.createTopic("payments", 1);
-                var request = InitProducerRequest.getDefaultInstance();
+        try (var node = TestCluster.builder(directory).authorizer(authorizer).startSingleNode();
+                var kafka = new RawKafkaClient(node.node().port())) {
+            var grpc = new TestApiClient(node.channel());
+            grpc.createTopic("orders", 1);
+            grpc.createTopic("payments", 1);
+            var request = InitProducerRequest.getDefaultInstance();
 
-                assertThat(initProducerId(kafka)).isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED);
-                assertThat(
-                                TestApiClient.rejection(() -> grpc.produce().initProducer(request))
-                                        .reason())
-                        .isEqualTo(ErrorReason.ACL_DENIED);
+            assertThat(initProducerId(kafka)).isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED);
+            assertThat(
+                            TestApiClient.rejection(() -> grpc.produce().initProducer(request))
+                                    .reason())
+                    .isEqualTo(ErrorReason.ACL_DENIED);
 
-                for (var resource :
-                        List.of(new Resource.Topic("payments"), new Resource.Cluster())) {
-                    writable.clear();
-                    writable.add(resource);
+            for (var resource :
+                    List.of(new Resource.Topic("payments"), new Resource.Cluster())) {
+                writable.clear();
+                writable.add(resource);
 
-                    assertThat(initProducerId(kafka)).isEqualTo(Errors.NONE);
-                    assertThat(grpc.produce().initProducer(request).getProducerId()).isPositive();
-                }
-            } finally {
-                channel.shutdownNow();
+                assertThat(initProducerId(kafka)).isEqualTo(Errors.NONE);
+                assertThat(grpc.produce().initProducer(request).getProducerId()).isPositive();
             }
         }
     }

@@ -12,6 +12,7 @@ import dev.weir.api.v1.AclResourceType;
 import dev.weir.api.v1.QuotaAlteration;
 import dev.weir.api.v1.QuotaEntity;
 import dev.weir.broker.TestCertificates;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ProducerConfig;
@@ -46,7 +47,7 @@ class UserQuotasTest {
             throws Exception {
         var tls = authority.node(directory.resolve("tls"), 1);
         try (var node =
-                        TestNode.start(
+                        TestCluster.singleNode(
                                 directory,
                                 Map.of(
                                         "tls.dir",

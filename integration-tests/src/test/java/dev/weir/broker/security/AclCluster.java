@@ -2,77 +2,54 @@
 package dev.weir.broker.security;
 
 import dev.weir.api.v1.AuditServiceGrpc;
-import dev.weir.api.v1.ListTopicsRequest;
-import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.broker.KafkaTlsSettings;
 import dev.weir.broker.TestCertificates;
-import dev.weir.broker.TestNode;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.WeirClient;
-import dev.weir.client.tls.ReloadingTls;
-
-import io.grpc.Grpc;
-import io.grpc.ManagedChannel;
-import io.grpc.TlsChannelCredentials;
+import dev.weir.testkit.FreePorts;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.acl.AclBinding;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Three nodes with `tls.dir`, and an administrator who uses Kafka's admin client. Node 1 has the
-/// only replica of each topic, so node 2 forwards gRPC requests. Node 3 is a Kafka gateway.
+/// Creates the users, topics and ACLs of a [TestCluster] of three nodes with TLS, through Kafka's
+/// admin client. Node 1 has the only replica of each topic, so node 2 forwards gRPC requests. Node
+/// 3 is a Kafka gateway.
 final class AclCluster implements AutoCloseable {
     static final int GATEWAY = 3;
 
-    final ThreeNodeCluster nodes;
+    final TestCluster nodes;
     final Admin admin;
 
     private final Path directory;
-    private final List<MetadataServiceGrpc.MetadataServiceBlockingStub> stubs;
     private final TestCertificates authority = new TestCertificates();
 
     AclCluster(Path directory) {
         this.directory = directory;
-        nodes = ThreeNodeCluster.format(directory, this::settings, "127.0.0.1");
-        nodes.startAll();
-        var profile = authority.superUser(directory.resolve("admin"));
-        admin = Admin.create(kafkaConfig(profile, 1));
-        stubs =
-                IntStream.rangeClosed(1, 3)
-                        .mapToObj(id -> MetadataServiceGrpc.newBlockingStub(channel(profile, id)))
-                        .toList();
+        nodes =
+                TestCluster.builder(directory)
+                        .nodes(3)
+                        .tls(authority)
+                        .settings(AclCluster::settings)
+                        .start();
+        admin = Admin.create(kafkaConfig(nodes.adminProfile(), 1));
     }
 
-    /// Opens a channel, which the caller must shut down.
-    ManagedChannel channel(Path profile, int nodeId) {
-        var files = new ReloadingTls(profile, _ -> {});
-        var credentials =
-                TlsChannelCredentials.newBuilder()
-                        .keyManager(files.keyManager())
-                        .trustManager(files.trustManager())
-                        .build();
-        return Grpc.newChannelBuilder(address(nodeId), credentials).build();
-    }
-
-    private Map<String, String> settings(int nodeId) {
+    private static Map<String, String> settings(int nodeId) {
         var settings = new HashMap<String, String>();
-        settings.put(
-                "tls.dir", authority.node(directory.resolve("tls-" + nodeId), nodeId).toString());
         settings.put("auto.create.topics.enable", "true");
         if (nodeId == GATEWAY) {
-            var address = "127.0.0.1:" + TestNode.freePort();
+            var address = "127.0.0.1:" + FreePorts.next();
             settings.put("listen.address", address);
             settings.put("kafka.advertised.address", address);
         }
@@ -80,11 +57,11 @@ final class AclCluster implements AutoCloseable {
     }
 
     String address(int nodeId) {
-        return "127.0.0.1:" + nodes.node(nodeId).port();
+        return nodes.member(nodeId).address();
     }
 
     AuditServiceGrpc.AuditServiceBlockingStub auditLog() {
-        return AuditServiceGrpc.newBlockingStub(stubs.getFirst().getChannel());
+        return AuditServiceGrpc.newBlockingStub(nodes.channel(1));
     }
 
     /// Returns a profile with a certificate for the user.
@@ -102,20 +79,7 @@ final class AclCluster implements AutoCloseable {
     }
 
     Map<String, Object> kafkaConfig(Path profile, int nodeId) {
-        try {
-            return new HashMap<>(
-                    Map.of(
-                            "bootstrap.servers", address(nodeId),
-                            "security.protocol", "SSL",
-                            "ssl.truststore.type", "PEM",
-                            "ssl.truststore.certificates", authority.authorityPem(),
-                            "ssl.keystore.type", "PEM",
-                            "ssl.keystore.key", Files.readString(profile.resolve("tls.key")),
-                            "ssl.keystore.certificate.chain",
-                                    Files.readString(profile.resolve("tls.crt"))));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return KafkaTlsSettings.of(address(nodeId), profile);
     }
 
     void createTopics(String... names) {
@@ -144,30 +108,11 @@ final class AclCluster implements AutoCloseable {
 
     private void await(KafkaFuture<?> change) {
         var _ = change.toCompletionStage().toCompletableFuture().join();
-        awaitMetadataSync();
-    }
-
-    /// Waits until every node has the metadata that any node has now.
-    void awaitMetadataSync() {
-        long newest =
-                stubs.stream()
-                        .mapToLong(
-                                stub ->
-                                        stub.listTopics(ListTopicsRequest.getDefaultInstance())
-                                                .getMetadataOffset())
-                        .max()
-                        .orElseThrow();
-        stubs.forEach(
-                stub ->
-                        stub.listTopics(
-                                ListTopicsRequest.newBuilder()
-                                        .setMinMetadataOffset(newest)
-                                        .build()));
+        nodes.awaitMetadataSync();
     }
 
     @Override
     public void close() {
-        stubs.forEach(stub -> ((ManagedChannel) stub.getChannel()).shutdownNow());
         admin.close();
         nodes.close();
     }

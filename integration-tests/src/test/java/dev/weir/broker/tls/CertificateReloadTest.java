@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestCertificates;
-import dev.weir.broker.TestNode;
 import dev.weir.broker.metrics.RefusalCause;
 import dev.weir.broker.security.Principal;
 import dev.weir.client.tls.TlsMaterial;
+import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -39,7 +39,7 @@ class CertificateReloadTest {
 
     @BeforeAll
     static void startNode() throws IOException {
-        metricsPort = TestNode.freePort();
+        metricsPort = FreePorts.next();
         node = new TlsNode(directory, Map.of("metrics.address", "127.0.0.1:" + metricsPort));
         swapIn(node.authority.node(nextVersion(), 1));
         for (var file : FILES) {

@@ -3,7 +3,7 @@ package dev.weir.broker.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.broker.TestNode;
+import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -38,7 +38,7 @@ class ConsoleOnClientPortTest {
                                 "console.enable",
                                 "true",
                                 "console.address",
-                                "127.0.0.1:" + TestNode.freePort()));
+                                "127.0.0.1:" + FreePorts.next()));
         anonymous = new TlsPeer(node.authority.trustOnly(directory.resolve("anonymous")));
         browser = HttpClient.newBuilder().sslContext(node.admin.context()).build();
     }

@@ -10,9 +10,9 @@ import dev.weir.api.v1.AclPatternType;
 import dev.weir.api.v1.AclPermission;
 import dev.weir.api.v1.AclResourceType;
 import dev.weir.broker.TestCertificates;
-import dev.weir.broker.TestNode;
 import dev.weir.broker.console.HttpListener;
 import dev.weir.broker.metrics.RefusalCause;
+import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -45,7 +45,7 @@ class MetricsOverTlsTest {
 
     @BeforeAll
     static void startNode() {
-        port = TestNode.freePort();
+        port = FreePorts.next();
         node =
                 new TlsNode(
                         directory,

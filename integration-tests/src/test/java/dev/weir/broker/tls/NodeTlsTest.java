@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.broker.BrokerNode;
 import dev.weir.broker.BrokerStartException;
 import dev.weir.broker.TestCertificates;
-import dev.weir.broker.TestNode;
+import dev.weir.broker.TestNodeSettings;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.problem.core.HealthCode;
@@ -43,7 +43,7 @@ class NodeTlsTest {
     void startFailsWithOneLineIfFilesAreMissing() throws IOException {
         CA.trustOnly(tlsDir());
         var config = config();
-        TestNode.format(config);
+        TestNodeSettings.format(config);
 
         assertThatThrownBy(() -> BrokerNode.launch(config))
                 .isInstanceOf(BrokerStartException.class)
@@ -212,7 +212,7 @@ class NodeTlsTest {
     }
 
     private Map<String, String> settings() {
-        var settings = TestNode.settings(directory, UUID.randomUUID());
+        var settings = TestNodeSettings.ofSingleNode(directory, UUID.randomUUID());
         settings.put("tls.dir", tlsDir().toString());
         return settings;
     }

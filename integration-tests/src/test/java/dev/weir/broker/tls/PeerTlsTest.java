@@ -20,7 +20,8 @@ import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.broker.BrokerNode;
 import dev.weir.broker.TestCertificates;
-import dev.weir.broker.TestNode;
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.TestNodeSettings;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.metrics.NodeMetrics;
@@ -39,6 +40,7 @@ import dev.weir.metadata.controller.wire.CommandCodec;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.peer.VoterProbe;
 import dev.weir.metadata.v1.VoterStatusRequest;
+import dev.weir.testkit.FreePorts;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -171,7 +173,7 @@ class PeerTlsTest {
         assertThat(
                         security(secondNode)
                                 .probe()
-                                .check(new Endpoint("127.0.0.1", TestNode.freePort())))
+                                .check(new Endpoint("127.0.0.1", FreePorts.next())))
                 .isEmpty();
     }
 
@@ -211,7 +213,7 @@ class PeerTlsTest {
     @Test
     @Tag("long")
     void mismatchOfTlsAndPlaintextIsReportedOnBothSides() throws Exception {
-        try (var plaintext = TestNode.start(newDirectory(), Map.of())) {
+        try (var plaintext = TestCluster.singleNode(newDirectory())) {
             for (var listener : List.of(Listener.INTERNAL, Listener.QUORUM)) {
                 var address =
                         new Endpoint(
@@ -220,11 +222,11 @@ class PeerTlsTest {
                         .startsWith("it does not accept TLS");
             }
         }
-        var settings = TestNode.settings(newDirectory(), node.node.config().clusterId());
+        var settings = TestNodeSettings.ofSingleNode(newDirectory(), node.node.config().clusterId());
         settings.remove("quorum.voters");
         settings.putAll(
                 Map.of("node.id", "2", "cluster.bootstrap", address(Listener.INTERNAL).toString()));
-        TestNode.format(BrokerConfig.of(settings));
+        TestNodeSettings.format(BrokerConfig.of(settings));
 
         try (var joining = BrokerNode.launch(BrokerConfig.of(settings))) {
             var channel =
@@ -401,8 +403,8 @@ class PeerTlsTest {
     @Test
     @Tag("long")
     void nodeIsReachedAtAddressThatItsCertificateDoesNotName() {
-        var internal = new Endpoint("127.0.0.3", TestNode.freePort());
-        var quorum = "127.0.0.3:" + TestNode.freePort();
+        var internal = new Endpoint("127.0.0.3", FreePorts.next());
+        var quorum = "127.0.0.3:" + FreePorts.next();
         var settings =
                 Map.of(
                         "tls.dir",
@@ -415,7 +417,7 @@ class PeerTlsTest {
                         "1@" + quorum);
         var security = security(secondNode);
 
-        try (var moved = TestNode.start(newDirectory(), settings);
+        try (var moved = TestCluster.singleNode(newDirectory(), settings);
                 var loops = EventLoops.start(1);
                 var channels =
                         new NodeChannels(

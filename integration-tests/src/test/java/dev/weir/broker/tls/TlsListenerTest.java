@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestCertificates;
-import dev.weir.broker.TestNode;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.metrics.RefusalCause;
 import dev.weir.broker.security.Principal;
@@ -247,7 +247,7 @@ class TlsListenerTest {
 
     @Test
     void tlsClientAtANodeWithoutTlsFailsAtOnceAndIsCounted() {
-        try (var plain = TestNode.start(directory.resolve("plain"), Map.of())) {
+        try (var plain = TestCluster.singleNode(directory.resolve("plain"))) {
             assertThatThrownBy(() -> node.admin.call(plain.node().port()))
                     .hasMessageContaining("unrecognized SSL message");
             assertThat(

@@ -3,19 +3,24 @@ package dev.weir.broker.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.awaitility.core.ConditionTimeoutException;
+
 import dev.weir.broker.TestCertificates;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.metrics.RefusalCause;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.WeirClient;
+import dev.weir.testkit.Await;
 
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/// A single node with `tls.dir`, its certificate authority and a super user.
+/// Checks the refused connections and the metrics of a single node with TLS, and holds its
+/// certificate authority and a super user.
 final class TlsNode implements AutoCloseable {
     final TestCertificates authority = new TestCertificates();
     final Path tlsDir;
@@ -24,16 +29,15 @@ final class TlsNode implements AutoCloseable {
     final TestNode node;
 
     TlsNode(Path directory, Map<String, String> overrides) {
-        tlsDir = authority.node(directory.resolve("tls"), 1);
-        adminDir = authority.superUser(directory.resolve("admin"));
+        var cluster = TestCluster.builder(directory).tls(authority).settings(overrides).start();
+        node = cluster.member(1);
+        tlsDir = node.config().get(BrokerConfigKey.TLS_DIR);
+        adminDir = cluster.adminProfile();
         admin = new TlsPeer(adminDir);
-        var settings = new HashMap<>(overrides);
-        settings.put("tls.dir", tlsDir.toString());
-        node = TestNode.start(directory, settings);
     }
 
     WeirClient client() {
-        return WeirClient.connect(ConnectionConfig.of("127.0.0.1:" + port()).withTls(adminDir));
+        return WeirClient.connect(ConnectionConfig.of(node.address()).withTls(adminDir));
     }
 
     int port() {
@@ -84,22 +88,18 @@ final class TlsNode implements AutoCloseable {
     }
 
     void await(BooleanSupplier condition) {
-        long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TlsPeer.TIMEOUT_MS);
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime() - endNs)
-                    .withFailMessage(
-                            () ->
-                                    "timed out with "
-                                            + node.node()
-                                                    .scrapeMetrics()
-                                                    .lines()
-                                                    .filter(
-                                                            line ->
-                                                                    line.matches(
-                                                                            "weir_(tls|connections_refused).*[1-9].*"))
-                                                    .toList())
-                    .isNegative();
-            java.util.concurrent.locks.LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+        try {
+            Await.await("a condition on the TLS listeners")
+                    .atMost(Duration.ofMillis(TlsPeer.TIMEOUT_MS))
+                    .until(condition::getAsBoolean);
+        } catch (ConditionTimeoutException e) {
+            var metrics =
+                    node.node()
+                            .scrapeMetrics()
+                            .lines()
+                            .filter(line -> line.matches("weir_(tls|connections_refused).*[1-9].*"))
+                            .toList();
+            throw new AssertionError("timed out with " + metrics, e);
         }
     }
 

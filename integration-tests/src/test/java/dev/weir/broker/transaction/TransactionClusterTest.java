@@ -13,8 +13,8 @@ import dev.weir.api.v1.ListTransactionsRequest;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.TransactionDescription;
 import dev.weir.api.v1.TransactionServiceGrpc;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestTransactionalProducer;
-import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.cli.CliRunResult;
 import dev.weir.client.TopicPartition;
@@ -49,11 +49,11 @@ class TransactionClusterTest {
 
     @TempDir private static Path directory;
     private static WeirClient client;
-    private static ThreeNodeCluster cluster;
+    private static TestCluster cluster;
 
     @BeforeAll
     static void start() {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
+        cluster = TestCluster.ofThree(directory);
         client = WeirClient.connect("127.0.0.1:" + cluster.node(1).port());
     }
 
@@ -120,7 +120,7 @@ class TransactionClusterTest {
         awaitCommitted("moved", 0, "first");
         aborting.write("moved", 0, "aborted");
         committing.write("moved", 0, "before");
-        cluster.startObserver(4, directory.resolve("observer"));
+        cluster.startObserver(4);
 
         // Each leader is demoted and loses its replica in one reassignment (KAFKA-9235).
         var partitions =

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.weir.api.internal.v1.SendMessagesResponse;
 import dev.weir.api.internal.v1.TransactionCoordinatorServiceGrpc;
 import dev.weir.api.internal.v1.TransactionEnvelopes;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.TestTransactionalProducer;
 import dev.weir.broker.error.ApiError;
@@ -58,7 +59,7 @@ class TransactionServiceTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        node = TestNode.start(directory, Map.of());
+        node = TestCluster.singleNode(directory);
         client = WeirClient.connect("127.0.0.1:" + node.node().port());
         service = TestTransactionalProducer.serviceOf(node.node());
         run("topic create orders --partitions 4").succeeded();
@@ -283,7 +284,7 @@ class TransactionServiceTest {
     void idsExpireTogetherAlthoughTheirTombstonesExceedOneBatch(@TempDir Path directory) {
         var settings =
                 Map.of("transactional.id.expiration.ms", "1000", "message.max.bytes", "4096");
-        try (var small = TestNode.start(directory, settings)) {
+        try (var small = TestCluster.singleNode(directory, settings)) {
             var transactions = TestTransactionalProducer.serviceOf(small.node());
             var ids = IntStream.range(0, 480).mapToObj(n -> "x".repeat(1_000) + n).toList();
             var first = transactions.init(ids.getFirst(), 1, Optional.empty(), CALLER).join();

@@ -13,6 +13,7 @@ import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.Subscribe;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.api.v1.Unsubscribe;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.api.RecordedStream;
 import dev.weir.broker.api.TestApiClient;
@@ -41,7 +42,7 @@ class FetchStreamTest {
 
     @BeforeAll
     static void start() {
-        node = TestNode.start(directory, Map.of("stream.subscriptions.max", "3"));
+        node = TestCluster.singleNode(directory, Map.of("stream.subscriptions.max", "3"));
         client = new TestApiClient(node.channel());
     }
 

@@ -28,7 +28,8 @@ import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.RecordSet;
 import dev.weir.api.v1.Subscription;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.ThreeNodeCluster;
+import dev.weir.broker.SharedCluster;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.api.ExplainApiTest;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.api.TestGroupMember;
@@ -38,29 +39,13 @@ import dev.weir.broker.net.ApiErrorMapper;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
-
-import java.nio.file.Path;
-import java.util.Map;
 
 /// Tests the gRPC group service on three nodes, where a member may be connected to any node and not
 /// only to its coordinator.
 class GroupGrpcHandlerTest {
 
-    private static ThreeNodeCluster cluster;
-
-    @BeforeAll
-    static void start(@TempDir Path directory) {
-        cluster = ThreeNodeCluster.start(directory, Map.of());
-    }
-
-    @AfterAll
-    static void stop() {
-        cluster.close();
-    }
+    @SharedCluster private static TestCluster cluster;
 
     @Test
     void membersOnAnyNodeShareTopicAndResumeFromCommits() {

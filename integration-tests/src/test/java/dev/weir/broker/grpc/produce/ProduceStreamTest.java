@@ -20,6 +20,7 @@ import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.Sequence;
 import dev.weir.api.v1.TopicRef;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.api.RecordedStream;
 import dev.weir.broker.api.TestApiClient;
@@ -50,7 +51,7 @@ class ProduceStreamTest {
     @BeforeAll
     static void start() {
         node =
-                TestNode.start(
+                TestCluster.singleNode(
                         directory,
                         Map.of(
                                 "produce.credit.bytes", "" + CREDIT,

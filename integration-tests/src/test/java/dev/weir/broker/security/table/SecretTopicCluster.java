@@ -21,9 +21,8 @@ import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.ReassignPartitionsRequest;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.TopicRef;
-import dev.weir.broker.TestNode;
+import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestTransactionalProducer;
-import dev.weir.broker.ThreeNodeCluster;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.security.AclAuthorizer;
 import dev.weir.broker.security.Authorizer;
@@ -33,6 +32,7 @@ import dev.weir.broker.security.TestAcls;
 import dev.weir.broker.transaction.TransactionDetails;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.metadata.security.Acl;
+import dev.weir.testkit.FreePorts;
 
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
@@ -92,7 +92,7 @@ final class SecretTopicCluster implements AutoCloseable {
     record Sighting(
             int nodeId, Principal principal, String host, String protocol, boolean isForwarded) {}
 
-    final ThreeNodeCluster nodes;
+    final TestCluster nodes;
     final Set<Sighting> sightings = ConcurrentHashMap.newKeySet();
     final UUID openId;
     final UUID secretId;
@@ -122,10 +122,14 @@ final class SecretTopicCluster implements AutoCloseable {
     private int nameCount;
 
     SecretTopicCluster(Path directory) {
-        var gateway = Map.of("kafka.advertised.address", "127.0.0.1:" + TestNode.freePort());
-        nodes = ThreeNodeCluster.format(directory, id -> id == 3 ? gateway : Map.of(), "127.0.0.1");
-        nodes.useSecurity(SecretTopicCluster::authenticate, this::authorizer);
-        nodes.startAll();
+        var gateway = Map.of("kafka.advertised.address", "127.0.0.1:" + FreePorts.next());
+        nodes =
+                TestCluster.builder(directory)
+                        .nodes(3)
+                        .settings(id -> id == 3 ? gateway : Map.of())
+                        .authenticator(SecretTopicCluster::authenticate)
+                        .authorizers(this::authorizer)
+                        .start();
 
         openId = createTopic(OPEN);
         secretId = createTopic(SECRET);

@@ -1,0 +1,338 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static dev.weir.testkit.Await.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.console.ConsoleClient;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.Credentials;
+import dev.weir.client.IsolationLevel;
+import dev.weir.client.NewTopic;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicDescription;
+import dev.weir.client.WeirClient;
+
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/// Tests each major capability once, end to end, on three secure nodes that were set up with
+/// `weir cluster init`. Longer tests cover the details of each capability.
+@Timeout(120)
+class SecureClusterCapabilitiesTest {
+    private static final String USER = "alice";
+    private static final String PASSWORD = "alice-secret";
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+
+    @TempDir private static Path directory;
+    private static ClusterOperator operator;
+    private static TestCluster cluster;
+
+    /// A profile with only the certificate of the cluster's authority.
+    private static Path trust;
+
+    private static WeirClient admin;
+    private static WeirClient user;
+
+    @BeforeAll
+    static void start() throws IOException {
+        operator = ClusterOperator.initSecureCluster(directory.resolve("cluster"), 3);
+        cluster = operator.cluster();
+        cluster.start(1, 2, 3);
+        trust = Files.createDirectory(directory.resolve("trust"));
+        Files.copy(cluster.adminProfile().resolve("ca.crt"), trust.resolve("ca.crt"));
+        var password = Files.writeString(directory.resolve("password"), PASSWORD);
+        change("user create " + USER + " --password-file " + password);
+        admin = WeirClient.connect(operator.asAdmin());
+        user =
+                WeirClient.connect(
+                        ConnectionConfig.of(cluster.bootstrap())
+                                .withTls(trust)
+                                .withCredentials(Credentials.password(USER, PASSWORD)));
+    }
+
+    @AfterAll
+    static void stop() {
+        try (var _ = cluster;
+                var _ = admin) {
+            if (user != null) {
+                user.close();
+            }
+        }
+    }
+
+    @Test
+    void grpcWriteIsDeniedUntilAnAclAllowsIt() {
+        createTopic("grpc-acl", 3);
+        change("acl grant alice --read grpc-acl");
+        assertThatThrownBy(() -> produce(user, "grpc-acl", "denied"))
+                .hasMessageContaining("not authorized");
+
+        change("acl grant alice --write grpc-acl");
+        produce(user, "grpc-acl", "allowed");
+
+        assertThat(read("grpc-acl", 1)).containsExactly("allowed");
+    }
+
+    @Test
+    void kafkaWriteWithSaslIsDeniedUntilAnAclAllowsIt() throws Exception {
+        createTopic("kafka-acl", 3);
+        try (var producer = kafkaProducer(Map.of())) {
+            assertThatThrownBy(() -> send(producer, "kafka-acl", "denied"))
+                    .hasRootCauseInstanceOf(AuthorizationException.class);
+        }
+
+        change("acl grant alice --write kafka-acl");
+        try (var producer = kafkaProducer(Map.of())) {
+            send(producer, "kafka-acl", "allowed");
+        }
+
+        assertThat(read("kafka-acl", 1)).containsExactly("allowed");
+    }
+
+    @Test
+    void quotaThrottlesProducerUntilItIsDeleted() throws Exception {
+        createTopic("throttled", 3);
+        change("acl grant alice --write throttled");
+        change("quota set --user alice --producer-byte-rate 1");
+        var record = ProducerRecord.ofUtf8("throttled", "x".repeat(10_000));
+
+        try (var producer = user.producer(ProducerConfig.DEFAULT)) {
+            CompletableFuture<?> second;
+            try {
+                var _ = producer.send(record);
+                await("a throttled request").until(SecureClusterCapabilitiesTest::hasThrottled);
+                second = producer.send(record);
+                assertThatThrownBy(() -> second.get(500, TimeUnit.MILLISECONDS))
+                        .isInstanceOf(TimeoutException.class);
+            } finally {
+                change("quota delete --user alice");
+            }
+            second.get();
+        }
+
+        assertThat(read("throttled", 2)).hasSize(2);
+    }
+
+    @Test
+    void kafkaConsumerReadsOnlyCommittedTransactionsOfKafkaProducer() throws Exception {
+        var topic = "kafka-transactions";
+        createTopic(topic, 3);
+        change("acl grant alice --read %1$s --write %1$s --transactional-id %1$s".formatted(topic));
+
+        try (var producer = kafkaProducer(Map.of("transactional.id", topic))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            send(producer, topic, "aborted");
+            producer.abortTransaction();
+            producer.beginTransaction();
+            send(producer, topic, "committed");
+            producer.commitTransaction();
+        }
+
+        var values = new ArrayList<String>();
+        var config =
+                kafkaConfig(
+                        Map.of(
+                                "isolation.level", "read_committed",
+                                "auto.offset.reset", "earliest"));
+        try (var consumer =
+                new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            consumer.assign(List.of(new TopicPartition(topic, 0)));
+            await("a committed record")
+                    .until(
+                            () -> {
+                                consumer.poll(POLL_TIMEOUT).forEach(r -> values.add(r.value()));
+                                return !values.isEmpty();
+                            });
+        }
+        assertThat(values).containsExactly("committed");
+        assertThat(read(topic, 2, IsolationLevel.READ_UNCOMMITTED))
+                .containsExactly("aborted", "committed");
+    }
+
+    @Test
+    void readerReadsOnlyCommittedTransactionsOfWeirClient() {
+        var topic = "grpc-transactions";
+        createTopic(topic, 3);
+        change("acl grant alice --write %1$s --transactional-id %1$s".formatted(topic));
+
+        try (var transactions = user.transactions(topic)) {
+            var failure = new IOException("the application failed");
+            assertThatThrownBy(
+                            () ->
+                                    transactions.run(
+                                            transaction -> {
+                                                transaction.send(
+                                                        ProducerRecord.ofUtf8(topic, "aborted"));
+                                                read(topic, 1, IsolationLevel.READ_UNCOMMITTED);
+                                                throw failure;
+                                            }))
+                    .isSameAs(failure);
+            transactions.run(
+                    transaction -> transaction.send(ProducerRecord.ofUtf8(topic, "committed")));
+        }
+
+        assertThat(read(topic, 1)).containsExactly("committed");
+    }
+
+    @Test
+    void reassignmentMovesPartitionWithItsRecords() {
+        createTopic("reassigned", 1);
+        produce(admin, "reassigned", "a", "b");
+        int target = partitionOf("reassigned").replicas().getFirst() % 3 + 1;
+
+        change("cluster reassign reassigned --partition 0 --wait --to " + target);
+
+        assertThat(partitionOf("reassigned").replicas()).containsExactly(target);
+        assertThat(read("reassigned", 2)).containsExactly("a", "b");
+    }
+
+    @Test
+    void backupRestoresDeletedTopic(@TempDir Path backup) {
+        createTopic("restored", 3);
+        produce(admin, "restored", "a", "b");
+        operator.run("backup create " + backup + " --topic restored").succeeded();
+        CliRunResult.of("backup verify " + backup).succeeded();
+        cluster.deleteTopic("restored");
+        cluster.awaitMetadataSync();
+
+        change("backup restore " + backup + " --topic restored");
+
+        assertThat(read("restored", 2)).containsExactly("a", "b");
+    }
+
+    @Test
+    void consoleRequiresLoginAndListsOnlyPermittedTopics() {
+        createTopic("console-visible", 3);
+        createTopic("console-hidden", 3);
+        change("acl grant alice --read console-visible");
+        var console = ConsoleClient.of("https://" + cluster.member(1).address() + "/", trust);
+        var login = "{'user':'alice','password':'%s'}";
+
+        assertThat(console.post("weir.v1.MetadataService/ListTopics", "{}").statusCode())
+                .isEqualTo(401);
+        assertThat(console.asBrowser().post("login", login.formatted("wrong")).statusCode())
+                .isEqualTo(401);
+        var browser = console.signIn(login.formatted(PASSWORD));
+        assertThat(browser.call("MetadataService/ListTopics", "{}"))
+                .contains("console-visible")
+                .doesNotContain("console-hidden");
+    }
+
+    @Test
+    void auditLogListsDeniedRequest() {
+        assertThatThrownBy(() -> user.admin().createTopic(NewTopic.of("audited", 1), false))
+                .hasMessageContaining("not authorized");
+
+        var events =
+                CliRunResult.await(
+                        () -> operator.run("cluster audit denied"), out -> out.contains("audited"));
+
+        assertThat(events).containsPattern("denied .*alice from 127.0.0.1 .*topic \"audited\"");
+    }
+
+    /// Runs a command as the administrator, and waits until every node has applied its effect.
+    private static void change(String command) {
+        operator.run(command).succeeded();
+        cluster.awaitMetadataSync();
+    }
+
+    private static void createTopic(String name, int replicationFactor) {
+        admin.admin().createTopic(new NewTopic(name, 1, replicationFactor, Map.of()), false);
+        cluster.awaitMetadataSync();
+    }
+
+    private static TopicDescription.Partition partitionOf(String topic) {
+        return admin.admin().describeTopic(topic).partitions().getFirst();
+    }
+
+    private static void produce(WeirClient client, String topic, String... values) {
+        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
+            for (var value : values) {
+                producer.send(ProducerRecord.ofUtf8(topic, value)).join();
+            }
+        }
+    }
+
+    private static List<String> read(String topic, int minCount) {
+        return read(topic, minCount, IsolationLevel.READ_COMMITTED);
+    }
+
+    /// Reads at least `minCount` values, with a new client that has no cached metadata.
+    private static List<String> read(String topic, int minCount, IsolationLevel isolation) {
+        var values = new ArrayList<String>();
+        try (var client = WeirClient.connect(operator.asAdmin());
+                var reader = client.reader(ReaderConfig.DEFAULT.withIsolationLevel(isolation))) {
+            reader.assign(topic, StartPosition.EARLIEST);
+            await(minCount + " records of " + topic)
+                    .until(
+                            () -> {
+                                for (var each : reader.poll(POLL_TIMEOUT)) {
+                                    var value = each.record().valueBytes();
+                                    values.add(new String(value, StandardCharsets.UTF_8));
+                                }
+                                return values.size() >= minCount;
+                            });
+        }
+        return values;
+    }
+
+    private static boolean hasThrottled() {
+        return cluster.runningIds().stream()
+                .flatMap(id -> cluster.node(id).scrapeMetrics().lines())
+                .anyMatch(line -> line.matches("weir_quota_throttled_requests_total.* [1-9].*"));
+    }
+
+    private static Map<String, Object> kafkaConfig(Map<String, String> overrides) {
+        var config = new HashMap<String, Object>(overrides);
+        config.put("bootstrap.servers", cluster.bootstrap());
+        config.put("security.protocol", "SASL_SSL");
+        config.put("ssl.truststore.type", "PEM");
+        config.put("ssl.truststore.location", trust.resolve("ca.crt").toString());
+        config.put("sasl.mechanism", "SCRAM-SHA-256");
+        config.put(
+                "sasl.jaas.config",
+                "org.apache.kafka.common.security.scram.ScramLoginModule required"
+                        + " username=\"%s\" password=\"%s\";".formatted(USER, PASSWORD));
+        return config;
+    }
+
+    private static KafkaProducer<String, String> kafkaProducer(Map<String, String> overrides) {
+        return new KafkaProducer<>(
+                kafkaConfig(overrides), new StringSerializer(), new StringSerializer());
+    }
+
+    private static void send(KafkaProducer<String, String> producer, String topic, String value)
+            throws Exception {
+        producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>(topic, value)).get();
+    }
+}
