@@ -34,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 class HostNamesTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final String IPV4_MAPPED_HOST = "[::ffff:127.0.0.1]";
 
     @TempDir private Path directory;
 
@@ -76,6 +77,10 @@ class HostNamesTest {
             settings.put(key + ".address", host + ":" + FreePorts.next());
         }
         settings.put("quorum.voters", "1@" + settings.get("quorum.listen.address"));
+        if (host.equals(IPV4_MAPPED_HOST)) {
+            // The configuration does not recognize this form as a loopback address.
+            settings.put("insecure.listeners", "true");
+        }
         try (var _ = TestCluster.singleNode(directory, settings)) {
             writeAndRead(settings.get("listen.address"), 1);
         }
@@ -110,8 +115,7 @@ class HostNamesTest {
 
     /// An IPv4-mapped address has the syntax of IPv6, but also works on a machine without IPv6.
     static List<String> ipv6LoopbackHosts() {
-        var mapped = "[::ffff:127.0.0.1]";
-        return hasIpv6() ? List.of("[::1]", mapped) : List.of(mapped);
+        return hasIpv6() ? List.of("[::1]", IPV4_MAPPED_HOST) : List.of(IPV4_MAPPED_HOST);
     }
 
     private static boolean hasIpv6() {
