@@ -122,6 +122,7 @@ public final class BrokerNode implements AutoCloseable {
     private final ServiceWiring.Budgets budgets;
 
     private @Nullable EventLoops eventLoops;
+    private @Nullable NodeMetadataAccess metadataAccess;
     private @Nullable GrpcServer server;
     private @Nullable ServiceWiring services;
     private @Nullable BrokerLifecycleManager membership;
@@ -230,7 +231,17 @@ public final class BrokerNode implements AutoCloseable {
     /// Performs a controlled shutdown, and returns when everything is synced and closed. Later
     /// calls have no effect.
     @Override
-    public synchronized void close() {
+    public void close() {
+        stop(true);
+    }
+
+    /// Like [#close], but transfers no leaderships and waits for no client calls. For tests that
+    /// stop all nodes of a cluster at once, which leaves no node to take over.
+    void closeWithoutTransfers() {
+        stop(false);
+    }
+
+    private synchronized void stop(boolean isControlled) {
         synchronized (state) {
             if (state.stage() == NodeReadiness.Stage.STOPPING) {
                 return;
@@ -240,9 +251,13 @@ public final class BrokerNode implements AutoCloseable {
         LOG.info("stopping");
         required(server).setServing(false);
         audit.flush(AUDIT_FLUSH_TIMEOUT_MS);
-        transferLeaderships();
+        if (isControlled) {
+            transferLeaderships();
+        } else {
+            required(metadataAccess).disableLeadershipTransfer();
+        }
         required(services).streams().stopAll();
-        required(server).stop(config.get(BrokerConfigKey.SHUTDOWN_DRAIN_MS));
+        required(server).stop(isControlled ? config.get(BrokerConfigKey.SHUTDOWN_DRAIN_MS) : 0);
         audit.close();
         shutdown.closeAll();
         LOG.info("stopped");
@@ -278,6 +293,7 @@ public final class BrokerNode implements AutoCloseable {
                         ? PeerSecurity.plaintext()
                         : PeerSecurity.of(config, tls, metrics, audit);
         var metadata = startMetadata(loops, peers);
+        metadataAccess = metadata;
         var source = metadata.source();
         var pauses = PauseDetector.instance();
         // Both thread pools write appends, so they are the first to stall on a hung disk.

@@ -230,6 +230,11 @@ final class NodeMetadataAccess implements AutoCloseable {
         quorum().ifPresent(MetadataQuorum::transferLeadership);
     }
 
+    /// See [MetadataQuorum#disableLeadershipTransfer].
+    void disableLeadershipTransfer() {
+        quorum().ifPresent(MetadataQuorum::disableLeadershipTransfer);
+    }
+
     private Optional<MetadataQuorum> quorum() {
         return roles.member().map(VoterMetadataAccess::quorum);
     }

@@ -328,14 +328,21 @@ public final class TestCluster implements AutoCloseable {
 
     /// Shuts nodes down gracefully and concurrently. Waits for all of them, even if one fails.
     public void stop(int... ids) {
-        var stopped = inParallel("stop", ids, TestNode::close);
+        stop(ids, BrokerNode::close);
+    }
+
+    private void stop(int[] ids, Consumer<BrokerNode> shutdown) {
+        var stopped = inParallel("stop", ids, member -> member.stop(shutdown));
         join(CompletableFuture.allOf(stopped.toArray(CompletableFuture<?>[]::new)));
     }
 
-    /// Shuts all nodes down concurrently. If they stopped one after another, the last ones would
-    /// wait for a controller that no longer exists.
+    /// Shuts all nodes down gracefully and concurrently, for a test that starts them again.
     public void stopAll() {
-        stop(members.keySet().stream().mapToInt(id -> id).toArray());
+        stop(allIds());
+    }
+
+    private int[] allIds() {
+        return members.keySet().stream().mapToInt(id -> id).toArray();
     }
 
     private List<CompletableFuture<Void>> inParallel(
@@ -489,10 +496,11 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /// [Stops all nodes][#stopAll]. They can be started again.
+    /// Stops all nodes concurrently, and returns once they no longer write to their directories.
+    /// Unlike [#stopAll], it skips the leadership transfers, which would only wait for timeouts.
     @Override
     public void close() {
-        stopAll();
+        stop(allIds(), BrokerNode::closeWithoutTransfers);
         if (options.failsOnHalt) {
             assertThat(halts()).as("requests to halt").isEmpty();
         }

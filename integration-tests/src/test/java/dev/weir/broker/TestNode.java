@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// Starts and stops one node of a [TestCluster], and holds the gRPC channels to it. Thread-safe.
@@ -188,7 +189,11 @@ public final class TestNode implements AutoCloseable {
     /// Closes the channels and shuts the node down gracefully. When this method returns, the node
     /// no longer writes to its directories. Does nothing if the node is stopped.
     @Override
-    public synchronized void close() {
+    public void close() {
+        stop(BrokerNode::close);
+    }
+
+    synchronized void stop(Consumer<BrokerNode> shutdown) {
         cluster.requireNotShared();
         channels.forEach(ManagedChannel::shutdownNow);
         try {
@@ -202,7 +207,7 @@ public final class TestNode implements AutoCloseable {
         defaultChannel = null;
         if (isRunning) {
             isRunning = false;
-            node.close();
+            shutdown.accept(node);
         }
     }
 }

@@ -151,7 +151,7 @@ class QuorumGuideTest {
         operator.awaitHealthy();
 
         // Node 4 is needed for the majority, although its file makes it an observer.
-        cluster.close();
+        cluster.stopAll();
         cluster.start(leader, kept[1], 4);
         operator.runOn(leader, "topic create after-restart --replication-factor 2").succeeded();
         cluster.start(kept[0]);

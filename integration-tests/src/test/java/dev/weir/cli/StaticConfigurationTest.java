@@ -91,7 +91,7 @@ class StaticConfigurationTest {
         awaitSameInitialVoters(2, 3);
         assertThat(probe(1, "readiness")).contains("not joined");
 
-        cluster.close();
+        cluster.stopAll();
         CliRunResult.of("recover-quorum --execute --config " + operator.file(3)).succeeded();
         cluster.start(1, 2, 3);
         operator.run("cluster voters 1,2,3").succeeded();
@@ -103,7 +103,7 @@ class StaticConfigurationTest {
     @Tag("long")
     void restartsWithAMajorityAndTakesBackAVolumeThatWasNotMounted() throws IOException {
         startWithTopic(3, 3);
-        cluster.close();
+        cluster.stopAll();
         cluster.start(2, 3);
 
         var volume = Files.move(operator.dataDir(1), operator.dataDir(1).resolveSibling("unmounted"));

@@ -344,6 +344,12 @@ public final class MetadataQuorum implements AutoCloseable {
         return log.transferLeadership();
     }
 
+    /// Makes [#transferLeadership] and [#close] keep the leadership. Use it if all voters stop at
+    /// once, because each attempt to transfer to a stopping voter waits for a timeout.
+    public void disableLeadershipTransfer() {
+        log.disableLeadershipTransfer();
+    }
+
     /// Enables stall detection: as leader, this node steps down if its other work is stalled, or if
     /// its heartbeats report that it is overloaded by garbage collection.
     ///

@@ -80,6 +80,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     private final AtomicLong callId = new AtomicLong();
     private final int port;
     private volatile boolean isClosed;
+    private volatile boolean isTransferDisabled;
 
     private RatisMetadataLog(
             RaftServer server, MetadataStateMachine stateMachine, RaftGroupId groupId, int port)
@@ -467,7 +468,12 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     ///
     /// @return false if this node is still the leader
     boolean transferLeadership() {
-        return transferLeadership(_ -> true);
+        return transferLeadership(_ -> !isTransferDisabled);
+    }
+
+    /// Makes [#transferLeadership()] and [#close] keep the leadership.
+    void disableLeadershipTransfer() {
+        isTransferDisabled = true;
     }
 
     /// Transfers leadership to one of the voters that `isEligible` accepts.
