@@ -6,6 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.log.producer.AbortedChunk;
 import dev.weir.log.producer.AbortedTransaction;
+import dev.weir.log.recovery.LogMetadataFileWriter;
+import dev.weir.log.recovery.LogRecovery;
+import dev.weir.log.recovery.LogScrubber;
+import dev.weir.log.recovery.RecoveryFixture;
+import dev.weir.log.recovery.RecoveryMode;
+import dev.weir.log.segment.SegmentList;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 
@@ -15,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// Tests a log with so many aborted transactions that its index moves to files.
 class AbortedChunkFilesTest {
@@ -141,5 +148,74 @@ class AbortedChunkFilesTest {
 
         assertThat(replica.files(".aborted")).hasSize(1);
         assertThat(replica.committed()).isEmpty();
+    }
+
+    @Test
+    void fileWithTheEntriesOfAnotherIsNotUsed() {
+        replica.log.close();
+        var files = replica.files(".aborted");
+        replica.disk.rename(files.getLast(), files.getFirst());
+
+        replica.crash(CrashPolicy.all());
+
+        assertThat(replica.aborted()).isEqualTo(expected);
+    }
+
+    @Test
+    void flushStoresNoFileAfterATruncationOrOnAFullDisk() {
+        var writer = new TransactionalReplica(CONFIG);
+        for (int i = 0; i <= AbortedChunk.TRANSACTIONS; i++) {
+            writer.write(1, i, 0, "a");
+            writer.abort(1, i + 1);
+        }
+        var metadata =
+                new LogMetadataFileWriter(
+                        LogFixture.files(writer.directory),
+                        writer.log.epochs(),
+                        () -> 0,
+                        writer.log::abortedIndex);
+        metadata.beginGeneration(1);
+
+        metadata.storeAbortedChunks(0);
+        writer.disk.limitTo(0);
+        metadata.storeAbortedChunks(1);
+        assertThat(writer.files(".aborted")).isEmpty();
+
+        writer.disk.limitTo(Long.MAX_VALUE);
+        metadata.storeAbortedChunks(1);
+        assertThat(writer.files(".aborted")).hasSize(1);
+    }
+
+    @Test
+    void rebuildSkipsFileWhoseSegmentIsBeingReplaced() {
+        replica.reopenWithout();
+        replica.files(".aborted").forEach(file -> replica.disk.corrupt(file, 100, 1));
+        var corrupt = replica.log.abortedIndex();
+        assertThatThrownBy(corrupt.chunks().getFirst()::content)
+                .isInstanceOf(LogException.CorruptLogException.class);
+        var removed = new RecoveryFixture();
+        removed.writeSealed(0, RecoveryFixture.batches(0, 1));
+        var request = new LogRecovery.Request(2, RecoveryMode.KEEP_ALL, 4_096);
+        var segments = new SegmentList(LogRecovery.recover(removed.files, request).segments());
+        segments.all().getFirst().retire(Optional.empty());
+
+        var scrubber = new LogScrubber(removed.files, () -> segments, () -> corrupt);
+
+        assertThat(scrubber.rebuildAbortedIndex(_ -> {})).isZero();
+        assertThat(corrupt.isCorrupt()).isTrue();
+    }
+
+    @Test
+    void rebuildSkipsFileWhoseSegmentIsCorruptToo() {
+        replica.reopenWithout();
+        replica.files(".aborted").forEach(file -> replica.disk.corrupt(file, 100, 1));
+        assertThatThrownBy(replica.log.abortedIndex().chunks().getFirst()::content)
+                .isInstanceOf(LogException.CorruptLogException.class);
+        for (int position = 0; position < 400; position++) {
+            replica.disk.corrupt(replica.log.segments().getFirst().file(), position, 0x55);
+        }
+
+        assertThat(replica.log.scrub().rebuildAbortedIndex(_ -> {})).isZero();
+        assertThat(replica.log.scrub().firstCorruptSegment()).hasValue(0);
     }
 }

@@ -4,6 +4,7 @@ package dev.weir.log;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
+import dev.weir.log.segment.PartitionFiles;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchBuilder;
@@ -71,6 +72,11 @@ public final class LogFixture {
 
     public static PartitionLog log(LogDirectory directory) {
         return PartitionLog.open(directory, PARTITION, SMALL, 0);
+    }
+
+    /// Returns the files of [#PARTITION], without opening its log.
+    public static PartitionFiles files(LogDirectory directory) {
+        return directory.files(PARTITION);
     }
 
     /// Builds a batch of records with the values `text-0`, `text-1` and so on.

@@ -16,6 +16,7 @@ import dev.weir.record.RecordBatch;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /// Makes the end of a log durable after an fsync failed before the last restart, by copying the
 /// batches above the recovery point into a new segment file.
@@ -48,8 +49,19 @@ final class TailRewriter {
     /// @return the segments that replace it, in offset order: the part below the recovery point and
     ///   the copied tail, each only if it exists
     List<LogSegment> rewrite(long baseOffset, SegmentRecoveryScanner.Result scan) {
+        var old = disk.open(files.log(baseOffset));
+        try {
+            return split(baseOffset, old, scan);
+        } catch (RuntimeException | Error e) {
+            // Close the file, or the retry could run out of file descriptors.
+            old.close();
+            throw e;
+        }
+    }
+
+    private List<LogSegment> split(
+            long baseOffset, DiskFile old, SegmentRecoveryScanner.Result scan) {
         var path = files.log(baseOffset);
-        var old = disk.open(path);
         var end = scan.end();
         var window = new BufferedBatchReader(old, end.position());
         var prefixIndex = new SegmentIndex(baseOffset, request.indexIntervalBytes());
@@ -65,7 +77,12 @@ final class TailRewriter {
         }
         // Record the old segment's new end only after the copy is durable. Otherwise a crash would
         // lose the tail.
-        return List.of(recoveredSegment(path, old, prefixIndex, splitPoint), copied);
+        try {
+            return List.of(recoveredSegment(path, old, prefixIndex, splitPoint), copied);
+        } catch (RuntimeException | Error e) {
+            copied.retire(Optional.empty());
+            throw e;
+        }
     }
 
     /// Builds the index of the batches below the recovery point.

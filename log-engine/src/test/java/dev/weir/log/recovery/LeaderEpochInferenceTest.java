@@ -39,6 +39,7 @@ class LeaderEpochInferenceTest {
                 // More than one bit differs.
                 "12, 3, false, '3 3', -",
                 // The epoch history has the exact value.
+                "3, 3, true, '', 3",
                 "7, 3, true, '', 3",
                 "7, 3, true, '7 7', 3",
                 "1, 3, true, '', 3",

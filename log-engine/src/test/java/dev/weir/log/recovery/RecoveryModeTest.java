@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.recovery;
+
+import static dev.weir.log.recovery.RecoveryFixture.BATCH_BYTES;
+import static dev.weir.log.recovery.RecoveryFixture.batches;
+import static dev.weir.log.recovery.RecoveryFixture.ranges;
+import static dev.weir.log.recovery.RecoveryFixture.rules;
+import static dev.weir.log.recovery.RecoveryMode.DROP_UNVERIFIED;
+import static dev.weir.log.recovery.RecoveryMode.KEEP_ALL;
+import static dev.weir.log.recovery.RecoveryMode.KEEP_VALID_PREFIX;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.log.LogException;
+import dev.weir.log.segment.SegmentFileNames;
+import dev.weir.log.segment.SegmentIdentity;
+import dev.weir.log.segment.SegmentIndex;
+import dev.weir.log.segment.SegmentSidecar;
+import dev.weir.log.sim.CrashPolicy;
+import dev.weir.log.sim.DiskFault;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.UUID;
+
+/// Tests what each [RecoveryMode] keeps, discards and rejects in a log of several segments.
+class RecoveryModeTest {
+
+    private final RecoveryFixture log = new RecoveryFixture();
+
+    RecoveryModeTest() {
+        log.writeEpochs();
+    }
+
+    private void assertRejected(long recoveryPoint, RecoveryMode mode, String reason) {
+        var before = log.disk.list(log.files.directory());
+        assertThatThrownBy(() -> log.recover(recoveryPoint, mode))
+                .isInstanceOf(LogException.CorruptLogException.class)
+                .hasMessageContaining(reason);
+        assertThat(log.disk.list(log.files.directory())).isEqualTo(before);
+    }
+
+    @Test
+    void missingDurableSegmentEndsTheLogOnlyIfOtherReplicasHaveIt() {
+        log.writeSealed(0, batches(0, 1));
+        log.writeSealed(4, batches(4, 5));
+        assertRejected(6, KEEP_VALID_PREFIX, "DURABLE_SEGMENT_MISSING");
+
+        var result = log.recover(6, DROP_UNVERIFIED);
+
+        assertThat(rules(result)).containsExactly("DURABLE_SEGMENT_MISSING");
+        assertThat(log.files.segmentBaseOffsets()).containsExactly(0L);
+    }
+
+    @Test
+    void missingDurableTailIsAcceptedOnlyIfOtherReplicasHaveIt() {
+        log.writeSealed(0, batches(0, 1));
+        assertRejected(6, KEEP_VALID_PREFIX, "batches up to offset 6");
+
+        var result = log.recover(6, DROP_UNVERIFIED);
+
+        assertThat(rules(result)).containsExactly("DURABLE_TAIL_MISSING");
+        assertThat(result.logEndOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void foreignSegmentIsDroppedOnlyIfOtherReplicasHaveTheRecords() {
+        log.writeSealed(0, batches(0, 1));
+        var index = log.writeBatches(2, batches(2, 3));
+        var foreign = new SegmentIdentity(new UUID(8, 8), 0, new UUID(9, 9), 1, 2);
+        SegmentSidecar.replace(log.disk, log.files.sidecar(2), foreign, List.of(), index.end())
+                .close();
+        assertRejected(2, KEEP_VALID_PREFIX, "FOREIGN_SIDECAR");
+
+        assertThat(ranges(log.recover(2, DROP_UNVERIFIED))).containsExactly("0-2");
+    }
+
+    @Test
+    void segmentWithoutValidBatchIsDroppedOnlyIfOtherReplicasHaveTheRecords() {
+        log.writeSealed(0, batches(0, 1));
+        log.trim(log.files.log(0), BATCH_BYTES / 2);
+        assertRejected(2, KEEP_VALID_PREFIX, "DURABLE_BYTES_CORRUPT");
+
+        assertThat(log.recover(2, DROP_UNVERIFIED).logEndOffset()).isZero();
+        assertThat(log.files.segmentBaseOffsets()).isEmpty();
+    }
+
+    /// After a failed flush, a sealed sidecar does not prove that its batches reached the disk.
+    @Test
+    void corruptSealedSegmentAboveRecoveryPointIsTruncatedOnlyAfterAnIoError() {
+        log.writeSealed(0, batches(0, 1, 2, 3));
+        log.writeActive(4, batches(4));
+        log.corruptValue(3);
+        assertRejected(2, KEEP_ALL, "DURABLE_BYTES_CORRUPT");
+
+        assertThat(ranges(log.recover(2, KEEP_VALID_PREFIX))).containsExactly("0-2", "2-3");
+    }
+
+    @Test
+    void gapAfterSegmentWithoutRecordedEndIsAcceptedOnlyBelowRecoveryPoint() {
+        log.writeBatches(0, batches(0, 1));
+        log.writeActive(4, batches(4, 5));
+        assertRejected(3, KEEP_ALL, "DURABLE_SEGMENT_MISSING");
+
+        assertThat(ranges(log.recover(4, KEEP_ALL))).containsExactly("0-2", "4-6");
+    }
+
+    @Test
+    void completesInterruptedDeletionBelowLogStart() {
+        log.writeSealed(0, batches(0, 1));
+        log.writeSealed(2, batches(2, 3));
+        log.writeSealed(4, batches(4, 5));
+
+        log.files.writeLogStart(3);
+        assertThat(ranges(log.recover(6, KEEP_ALL))).containsExactly("2-4", "4-6");
+        log.files.writeLogStart(6);
+        assertThat(log.recover(6, KEEP_ALL).logEndOffset()).isEqualTo(6);
+
+        assertThat(log.files.segmentBaseOffsets()).isEmpty();
+    }
+
+    @Test
+    void removesCompactedSegmentThatWasNotInstalled() {
+        log.writeSealed(0, batches(0, 1));
+        var cleaned = Path.of(log.files.log(0) + ".00ff" + SegmentFileNames.CLEANED);
+        log.disk.create(cleaned).close();
+
+        assertThat(ranges(log.recover(2, KEEP_ALL))).containsExactly("0-2");
+        assertThat(log.disk.exists(cleaned)).isFalse();
+    }
+
+    @Test
+    void replacesSidecarThatEndsInAnIncompleteRecord() {
+        log.writeSealed(0, batches(0, 1));
+        var sidecar = log.files.sidecar(0);
+        log.overwrite(sidecar, log.sizeBytes(sidecar), ByteBuffer.allocate(5));
+
+        assertThat(ranges(log.recover(2, KEEP_ALL))).containsExactly("0-2");
+        assertThat(SegmentSidecar.read(log.disk, sidecar).orElseThrow().isIntact()).isTrue();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"KEEP_VALID_PREFIX", "DROP_UNVERIFIED"})
+    void sealsFlushedActiveSegmentAfterAnIoError(RecoveryMode mode) {
+        log.writeActive(0, batches(0, 1));
+
+        assertThat(ranges(log.recover(2, mode))).containsExactly("0-2");
+
+        var afterPowerLoss = log.disk.crashed(CrashPolicy.none());
+        assertThat(SegmentSidecar.read(afterPowerLoss, log.files.sidecar(0)).orElseThrow().end())
+                .isNotNull();
+    }
+
+    @Test
+    void copiesNothingIfOnlyRemovedOffsetsAreAboveRecoveryPoint() {
+        var index = log.writeBatches(0, batches(0, 1, 2));
+        var end = index.end();
+        log.writeSidecar(
+                0,
+                index.entries(),
+                new SegmentIndex.Entry(9, end.position(), end.maxTimestampMs(), end.chain()));
+
+        assertThat(ranges(log.recover(3, KEEP_VALID_PREFIX))).containsExactly("0-9");
+    }
+
+    @Test
+    void copyOfTheTailRejectsCorruptBatchNextToItAndLeaksNoFile() {
+        log.writeActive(0, batches(0, 1, 2, 3));
+        log.corruptValue(2);
+        int openFiles = log.disk.openFiles();
+
+        assertRejected(3, KEEP_VALID_PREFIX, "the valid batch that the recovery scan found");
+
+        assertThat(log.disk.openFiles()).isEqualTo(openFiles);
+    }
+
+    @Test
+    void failedCopyOfTheTailLeaksNoFile() {
+        int failures = 0;
+        for (boolean isFailing = true; isFailing; ) {
+            var attempt = new RecoveryFixture();
+            attempt.writeEpochs();
+            attempt.writeActive(0, batches(0, 1, 2, 3));
+            int openFiles = attempt.disk.openFiles();
+            long failing = attempt.disk.operations() + failures + 1;
+            attempt.disk.inject(
+                    operation ->
+                            operation.number() == failing
+                                    ? new DiskFault.IoError()
+                                    : new DiskFault.None());
+            try {
+                attempt.recover(2, KEEP_VALID_PREFIX);
+                isFailing = false;
+            } catch (LogException e) {
+                failures++;
+                assertThat(attempt.disk.openFiles()).as("%s", e).isEqualTo(openFiles);
+            }
+        }
+        assertThat(failures).isGreaterThan(10);
+    }
+
+    @Test
+    void reportListsDiscardedOffsetsOnlyIfThereAreAny() {
+        var report = new RecoveryReport(0, 5, 5, 0, List.of());
+
+        assertThat(report.truncatedTo(5)).isEqualTo(report);
+        assertThat(report.truncatedTo(3).findings().getFirst().detail()).contains("3 to 4");
+    }
+}
