@@ -297,6 +297,10 @@ final class FollowerState implements EpochState {
 
     @Override
     public void onTruncated() {
+        ReplicaInvariants.check(
+                truncating,
+                "the log was truncated without a request; its end offset",
+                context.ends().appended());
         truncating = false;
         failures = 0;
         rejectedTruncations = 0;
@@ -306,6 +310,10 @@ final class FollowerState implements EpochState {
     // ---- pushes
 
     private void onPush(ReplicaMessage.Push push) {
+        ReplicaInvariants.check(
+                appending == null,
+                "a push was delivered during the append at offset",
+                context.ends().appended());
         if (push.baseOffset() != context.ends().appended()) {
             ReplicaMessageRejector.drop(push, context);
             fail();

@@ -87,7 +87,10 @@ final class LeaderState implements EpochState {
     private void onIsrResponse(long proposalNumber, AlterIsrOutcome outcome) {
         switch (outcome) {
             case AlterIsrOutcome.Accepted accepted -> {
-                if (accepted.leaderEpoch() == leaderEpoch && isNewer(accepted)) {
+                // The leader can leave the ISR only together with its epoch.
+                if (accepted.leaderEpoch() == leaderEpoch
+                        && accepted.isr().contains(context.nodeId())
+                        && isNewer(accepted)) {
                     context.committed().apply(accepted);
                     onIsrChanged();
                 }

@@ -94,6 +94,14 @@ final class ProducerParticipation<W> {
         return first == null ? nextQueryMs : Math.min(nextQueryMs, first.deadlineMs());
     }
 
+    /// @throws IllegalStateException if the open transaction and the grant have different epochs
+    void checkInvariant() {
+        ReplicaInvariants.check(
+                !isOpen() || grant == null || openEpoch == minEpoch,
+                "the open transaction and the grant have different epochs for producer id",
+                producerId);
+    }
+
     private boolean isOpen() {
         return openEpoch != NO_EPOCH;
     }

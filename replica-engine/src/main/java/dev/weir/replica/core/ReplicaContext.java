@@ -60,6 +60,11 @@ final class ReplicaContext {
         effects.add(effect);
     }
 
+    /// Returns the effects that the current event has emitted so far.
+    List<ReplicaEffect> effects() {
+        return effects;
+    }
+
     long nowMs() {
         return nowMs;
     }

@@ -22,8 +22,9 @@ import java.util.TreeMap;
 /// delayed fetches, failures and shutdown.
 ///
 /// `highWatermark <= appendedEnd <= assignedEnd` and `durableEnd <= appendedEnd` always hold, and
-/// none of these offsets decreases unless an append is rejected or the log is truncated. A
-/// violation throws `IllegalStateException`, after which the caller delivers `Failed`.
+/// none of these offsets decreases unless an append is rejected or the log is truncated.
+/// [ReplicaInvariants] has the other invariants. A violation throws `IllegalStateException`, after
+/// which the caller delivers `Failed`.
 ///
 /// Not thread-safe: one thread uses it at a time. The same events always produce the same effects.
 public final class ReplicaStateMachine {
@@ -39,6 +40,7 @@ public final class ReplicaStateMachine {
     private final CommittedPartitionState committed;
     private final ProduceProcessor produceProcessor;
     private final DelayedFetches delayedFetches;
+    private final ReplicaInvariants invariants;
 
     private ReplicaRole role = new ReplicaRole.Follower(PartitionAssignment.NO_LEADER, -1);
     private EpochState epochState;
@@ -79,6 +81,7 @@ public final class ReplicaStateMachine {
         this.committed = context.committed();
         this.produceProcessor = new ProduceProcessor(context);
         this.delayedFetches = new DelayedFetches(limits.maxDelayedFetches());
+        this.invariants = new ReplicaInvariants(context);
         this.epochState = new InactiveState(context, false);
         this.lastStableOffset = query.lastStableOffset(context.highWatermark().offset());
     }
@@ -111,8 +114,19 @@ public final class ReplicaStateMachine {
         }
         completeReached(highWatermark);
         rejectUnservableFetches();
-        ends.check(context.highWatermark().offset());
+        checkInvariants(event);
         return context.finish();
+    }
+
+    /// A replica that a violation has stopped is not checked again. The same violation would
+    /// otherwise abort the `Failed` event, and the pending requests would get no response.
+    private void checkInvariants(ReplicaEvent event) {
+        if (role instanceof ReplicaRole.Offline offline && !offline.readable()) {
+            return;
+        }
+        ends.check(context.highWatermark().offset());
+        invariants.checkAfter(
+                event, epochState instanceof LeaderState, !isDrained(), lastStableOffset);
     }
 
     /// Returns an immutable snapshot of the state, for use by other threads.

@@ -204,6 +204,7 @@ public final class TransactionParticipant<W> {
 
     /// Sends the producer's query if one is due, and files the producer by its new state.
     private void update(ProducerParticipation<W> producer) {
+        producer.checkInvariant();
         long producerId = producer.producerId();
         idle.remove(producerId);
         if (producer.isActive()) {

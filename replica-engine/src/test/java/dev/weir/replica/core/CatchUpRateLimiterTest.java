@@ -2,6 +2,7 @@
 package dev.weir.replica.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import dev.weir.replica.core.CatchUpRateLimiter.Account;
@@ -132,5 +133,34 @@ class CatchUpRateLimiterTest {
                         CatchUpPriority.BELOW_MIN_ISR,
                         CatchUpPriority.UNDER_REPLICATED,
                         CatchUpPriority.REASSIGNMENT);
+    }
+
+    @Test
+    void rejectsRateOfZero() {
+        assertThatIllegalArgumentException().isThrownBy(() -> limiter.setRate(0, nowNs));
+    }
+
+    @Test
+    void repeatedRequestOrRateChangesNothing() {
+        var account = session(CatchUpPriority.REASSIGNMENT, 1_000);
+        limiter.spend(account, RATE, nowNs);
+
+        limiter.request(account);
+        limiter.setRate(RATE, nowNs);
+
+        assertThat(limiter.grant(nowNs)).isEmpty();
+        assertThat(limiter.delayNs()).hasValue(SECOND_NS);
+        assertThat(limiter.grant(nowNs + 2 * SECOND_NS)).containsExactly(account);
+    }
+
+    @Test
+    void grantsEveryRequestImmediatelyWithoutALimit() {
+        limiter.setRate(CatchUpRateLimiter.UNLIMITED, nowNs);
+        var first = session(CatchUpPriority.REASSIGNMENT, 1_000);
+        var second = session(CatchUpPriority.REASSIGNMENT, 1_000);
+        limiter.spend(first, 1L << 40, nowNs);
+
+        assertThat(limiter.grant(nowNs)).containsExactly(first, second);
+        assertThat(limiter.availableBytes(first)).isEqualTo(CatchUpRateLimiter.UNLIMITED);
     }
 }

@@ -154,4 +154,13 @@ class CommittedTruncationTest {
         assertThat(follower.take(ReplicaEffect.ResetTo.class))
                 .containsExactly(new ReplicaEffect.ResetTo(reset));
     }
+
+    @Test
+    void uncommittedRecordsOfLaterEpochDoNotPreventTruncationAfterUncleanElection() {
+        follower.log.epochs = follower.log.epochs.assign(4, 7);
+
+        diverged(4, 4);
+
+        truncateTo(4);
+    }
 }

@@ -121,4 +121,26 @@ class DeletedRecordsVisibilityTest {
         assertThat(deletedEndOffset(new DeletionBoundary(50, 0), EPOCHS, 90)).isZero();
         assertThat(deletedEndOffset(DeletionBoundary.NONE, EPOCHS, 90)).isZero();
     }
+
+    @Test
+    void leaderKeepsItsHighWatermarkWhileAnElrMemberMayHaveOtherRecords() {
+        var replica =
+                new ReplicaHarness(new RecoveredLogState(0, 10, 10, 1, 2), ReplicaLimits.DEFAULT);
+        var alone = assignment(NODE, 2, 2, BOTH, List.of(NODE));
+
+        delete(
+                replica,
+                AssignmentBuilder.from(alone).elr(List.of(OTHER)).build(),
+                new DeletionBoundary(7, 1));
+
+        assertThat(replica.highWatermark()).isEqualTo(2);
+        assertThat(fetch(replica, 6)).isEqualTo(new FetchDecision.OutOfRange());
+    }
+
+    @Test
+    void deletionEndsAtStartOfLogThatHasOnlyLaterEpochs() {
+        var epochs = LeaderEpochHistory.empty().assign(3, 40);
+
+        assertThat(deletedEndOffset(new DeletionBoundary(50, 2), epochs, 90)).isEqualTo(40);
+    }
 }

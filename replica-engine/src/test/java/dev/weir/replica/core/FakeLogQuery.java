@@ -21,6 +21,9 @@ final class FakeLogQuery implements ReplicaLogView {
     /// The first offset of an open transaction.
     long firstOpenOffset = Long.MAX_VALUE;
 
+    /// Is added to the last stable offset, to simulate a bug in the log.
+    long stableOffsetError;
+
     List<OpenTransaction> openTransactions = List.of();
 
     LeaderEpochHistory epochs = LeaderEpochHistory.empty();
@@ -56,7 +59,7 @@ final class FakeLogQuery implements ReplicaLogView {
 
     @Override
     public long lastStableOffset(long highWatermark) {
-        return Math.min(highWatermark, firstOpenOffset);
+        return Math.min(highWatermark, firstOpenOffset) + stableOffsetError;
     }
 
     @Override

@@ -602,4 +602,88 @@ class FollowerStateTest {
         assertThat(follower.sent(ReplicaMessage.Rejected.class))
                 .containsExactly(new ReplicaMessage.Rejected(ReplicaHarness.session(3, 7), 5));
     }
+
+    @Test
+    void switchesToInSyncLaneWhenAddedToIsr() {
+        follow(Durability.FSYNC, false);
+
+        follower.image(ledBy(OTHER, 5, 6, true), config(Durability.FSYNC, 1));
+
+        assertThat(opened().lane()).isEqualTo(ReplicationLane.IN_SYNC);
+    }
+
+    @Test
+    void divergenceThatRemovesNothingEndsSessionWithBackoff() {
+        var session = follow(Durability.FSYNC, true).session();
+
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 9));
+
+        assertThat(follower.replica.isFollowingIn(session)).isFalse();
+        assertThat(follower.otherEffects).isEmpty();
+        follower.tick(FollowerState.MIN_BACKOFF_MS);
+        assertThat(follower.replica.isFollowingIn(opened().session())).isTrue();
+    }
+
+    @Test
+    void slowTransferDoesNotProlongBackoff() {
+        var session = follow(Durability.FSYNC, true).session();
+        push(session, 9, 0, 2);
+        follower.step(new ReplicaEvent.SlowTransfer(OTHER, ReplicationLane.IN_SYNC));
+        follower.receive(OTHER, new ReplicaMessage.Rejected(session, 5));
+
+        follower.step(new ReplicaEvent.SlowTransfer(OTHER, ReplicationLane.IN_SYNC));
+        follower.tick(FollowerState.MIN_BACKOFF_MS);
+
+        assertThat(opened().session()).isNotEqualTo(session);
+    }
+
+    @Test
+    void ignoresLateEventsOfItsOwnLeadership() {
+        var session = follow(Durability.FSYNC, true).session();
+
+        follower.step(new ReplicaEvent.PushFailed(OTHER, session));
+        follower.step(new ReplicaEvent.IsrResponse(1, new AlterIsrOutcome.Unknown()));
+
+        assertThat(follower.otherEffects).isEmpty();
+        assertThat(follower.replica.isFollowingIn(session)).isTrue();
+    }
+
+    @Test
+    void closeDuringTruncationStartsNoNewSession() {
+        var session = follow(Durability.FSYNC, true).session();
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 6));
+        assertThat(follower.replica.view().wantsTicks()).isFalse();
+
+        follower.step(new ReplicaEvent.Close());
+        follower.step(new ReplicaEvent.Truncated(6));
+        follower.image(ledBy(OTHER, 6, 6, true), config(Durability.FSYNC, 1));
+
+        assertThat(opensNothing()).isTrue();
+        assertThat(follower.replica.isFollowingIn(session)).isFalse();
+        assertThat(logEnd()).isEqualTo(6);
+    }
+
+    @Test
+    void replicaThatIsNoLongerAssignedDoesNotFollow() {
+        follower.image(
+                assignment(OTHER, 5, 5, List.of(OTHER), List.of(OTHER)),
+                config(Durability.FSYNC, 1));
+
+        follower.step(new ReplicaEvent.LinkBroken(OTHER, ReplicationLane.IN_SYNC));
+        follower.tick(5_000);
+
+        assertThat(follower.otherEffects).isEmpty();
+    }
+
+    @Test
+    void reportsFullDiskOnlyIfThatRejectedTheLastAppend() {
+        var session = follow(Durability.FSYNC, true).session();
+        var push = new ReplicaMessage.Push(session, 5, 9, batches(1), 2, 0);
+        follower.replica.step(new ReplicaEvent.Received(OTHER, push), follower.nowMs);
+
+        follower.step(new ReplicaEvent.AppendRejected(new ProduceOutcome.Overloaded("files")));
+        follower.tick(FollowerState.MIN_BACKOFF_MS);
+
+        assertThat(opened().isDiskFull()).isFalse();
+    }
 }

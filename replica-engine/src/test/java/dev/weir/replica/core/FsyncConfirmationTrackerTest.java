@@ -197,4 +197,16 @@ class FsyncConfirmationTrackerTest {
                 .singleElement()
                 .satisfies(report -> assertThat(report.covered()).containsExactly(1, 2, 3));
     }
+
+    @Test
+    void confirmsNothingAfterChangeBackToReplicated() {
+        leader.flush();
+        leader.ack(OTHER, 7, 1, 2, 2);
+        leader.ack(3, 7, 1, 2, 2);
+
+        leader.image(state(1, 2, true), config(Durability.REPLICATED, 1));
+        leader.tick(1);
+
+        assertThat(reports()).isEmpty();
+    }
 }

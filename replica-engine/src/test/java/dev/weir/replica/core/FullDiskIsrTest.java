@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
+import java.util.UUID;
 
 /// Tests the error that writers get when full disks have shrunk the ISR.
 class FullDiskIsrTest {
@@ -60,5 +61,25 @@ class FullDiskIsrTest {
                 -1,
                 0,
                 isDiskFull);
+    }
+
+    @Test
+    void fullDiskOfFencedOrRestartedFollowerIsNotReported() {
+        var self = new AssignedReplica(NODE, new UUID(100, NODE), directory(NODE), true);
+        var incarnation = session(OTHER, 1).incarnation();
+        for (var follower :
+                List.of(
+                        new AssignedReplica(OTHER, incarnation, directory(OTHER), false),
+                        new AssignedReplica(OTHER, new UUID(9, 9), directory(OTHER), true))) {
+            var leader = new ReplicaHarness();
+            var config = config(Durability.FSYNC, 2);
+            leader.image(assignment(NODE, 1, 1, List.of(NODE, OTHER), List.of(NODE)), config);
+            leader.receive(OTHER, open(1, true));
+
+            leader.image(AssignmentBuilder.of(self, follower).isr(List.of(NODE)).build(), config);
+            leader.produce("a", plain(1), Acks.ALL);
+
+            assertThat(leader.outcome("a")).contains(new ProduceOutcome.NotEnoughReplicas(1, 2));
+        }
     }
 }

@@ -192,4 +192,19 @@ class IdempotenceTest {
         assertThat(replica.receipt("b").baseOffset()).isEqualTo(1);
         assertThat(replica.receipt("again4").duplicate()).isTrue();
     }
+
+    @Test
+    void checksSequencesOfNewerEpochBeforeAppendCompletes() {
+        replica.holdAppends = true;
+        replica.produce("old", sequenced(PID, 1, 0, 5), Acks.LEADER);
+        replica.produce("new", sequenced(PID, 2, 0, 1), Acks.LEADER);
+        replica.produce("longer", sequenced(PID, 2, 0, 5), Acks.LEADER);
+        replica.produce("next", sequenced(PID, 2, 1, 1), Acks.LEADER);
+        replica.completeAppends();
+
+        assertThat(replica.receipt("new").baseOffset()).isEqualTo(5);
+        assertThat(replica.outcome("longer"))
+                .contains(new ProduceOutcome.OutOfOrderSequence(PID, 1, 0));
+        assertThat(replica.receipt("next").baseOffset()).isEqualTo(6);
+    }
 }

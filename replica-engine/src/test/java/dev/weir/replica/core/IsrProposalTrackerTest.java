@@ -568,4 +568,18 @@ class IsrProposalTrackerTest {
         leader.ack(OTHER, 7, 1, 2, 2);
         assertThat(proposals()).hasSize(1);
     }
+
+    @Test
+    void replacesLaggingMemberWithCaughtUpFollowerInOneProposal() {
+        image(1, List.of(NODE, 3));
+        syncFollower(3, 0);
+        leader.produce("a", plain(2), Acks.ALL);
+        leader.flush();
+        leader.tick(LAG_MS);
+        leader.nowMs++;
+
+        syncFollower(OTHER, 2);
+
+        assertThat(proposal().isr()).containsExactly(member(NODE), member(OTHER));
+    }
 }

@@ -8,9 +8,14 @@ import dev.weir.log.producer.OpenTransaction;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 
-/// Tests how a leader ends transactions when its log rejects appends.
+/// Tests how a leader writes and ends transactions, also when its log rejects appends or its
+/// leadership ends.
 class PartitionTransactionsTest {
+
+    private static final long PID = 7;
 
     private final ReplicaHarness replica = new ReplicaHarness();
 
@@ -39,5 +44,182 @@ class PartitionTransactionsTest {
         replica.step(
                 new ReplicaEvent.FromCoordinator(
                         new TransactionMessage.QueryResponse(query, committed)));
+    }
+
+    private void lead() {
+        replica.image(ReplicaHarness.alone(1), PartitionConfig.DEFAULT);
+    }
+
+    private void write(String name, int sequence) {
+        var batch = ReplicaHarness.sequenced(PID, 3, sequence, 1);
+        replica.produce(name, batch, OptionalLong.empty(), "app");
+    }
+
+    private List<TransactionMessage.ToCoordinator> sent() {
+        return replica.take(ReplicaEffect.SendToCoordinator.class).stream()
+                .map(ReplicaEffect.SendToCoordinator::message)
+                .toList();
+    }
+
+    private void respond(TransactionMessage.Verdict verdict) {
+        var query = (TransactionMessage.Query) sent().getLast();
+        replica.step(
+                new ReplicaEvent.FromCoordinator(
+                        new TransactionMessage.QueryResponse(query, verdict)));
+    }
+
+    private void grant() {
+        respond(new TransactionMessage.Grant("app", 60_000, OptionalLong.empty()));
+    }
+
+    private void commit(long sequence) {
+        var run = new OutcomeRun(PID, (short) 3, (short) 3, true, sequence, false);
+        replica.step(
+                new ReplicaEvent.FromCoordinator(
+                        new TransactionMessage.Outcomes(
+                                replica.log.partition(), PID, List.of(run))));
+    }
+
+    private void appendMarker() {
+        assertThat(replica.take(ReplicaEffect.AppendMarker.class)).hasSize(1);
+        replica.step(new ReplicaEvent.Appended(++replica.endOffset));
+    }
+
+    private Optional<BlockingTransaction> blocking() {
+        return replica.replica.report(replica.nowMs).blockingTransaction();
+    }
+
+    @Test
+    void acknowledgesOutcomeOnlyWhenItsMarkerIsCommitted() {
+        lead();
+        write("a", 0);
+        assertThat(replica.appends).isEmpty();
+        grant();
+        replica.flush();
+        assertThat(replica.receipt("a").baseOffset()).isZero();
+
+        commit(1);
+        appendMarker();
+        assertThat(sent()).isEmpty();
+        replica.flush();
+
+        assertThat(sent()).hasExactlyElementsOfTypes(TransactionMessage.Acknowledgement.class);
+        assertThat(replica.replica.view().wantsTicks()).isFalse();
+    }
+
+    @Test
+    void rejectedBatchOpensNoTransaction() {
+        lead();
+        write("gap", 5);
+        grant();
+
+        commit(1);
+
+        assertThat(replica.outcome("gap")).contains(new ProduceOutcome.UnknownProducerId(PID));
+        assertThat(replica.take(ReplicaEffect.AppendMarker.class)).isEmpty();
+    }
+
+    @Test
+    void deniedBatchIsRejectedWithTheReason() {
+        lead();
+        write("a", 0);
+
+        respond(new TransactionMessage.Denial(TransactionRejection.NOT_OPEN, false));
+
+        assertThat(replica.outcome("a"))
+                .contains(
+                        new ProduceOutcome.TransactionRejected(
+                                PID, (short) 3, TransactionRejection.NOT_OPEN));
+    }
+
+    @Test
+    void newLeaderIsRecoveredWhenTheMarkersOfOpenTransactionsAreCommitted() {
+        replica.log.openTransactions =
+                List.of(
+                        new OpenTransaction(PID, (short) 3, 0),
+                        new OpenTransaction(PID + 1, (short) 3, 0));
+        lead();
+        assertThat(replica.replica.view().wantsTicks()).isTrue();
+        grant();
+        assertThat(replica.replica.view().areTransactionsRecovered()).isFalse();
+
+        commit(1);
+        appendMarker();
+        assertThat(replica.replica.view().areTransactionsRecovered()).isFalse();
+
+        replica.flush();
+        assertThat(replica.replica.view().areTransactionsRecovered()).isTrue();
+    }
+
+    @Test
+    void reportsOpenTransactionOnlyWhileItHoldsBackReaders() {
+        lead();
+        replica.produce("plain", ReplicaHarness.plain(1), Acks.ALL);
+        write("a", 0);
+        grant();
+        replica.log.openTransactions = List.of(new OpenTransaction(PID, (short) 3, 1));
+        replica.log.firstOpenOffset = 1;
+        assertThat(blocking()).isEmpty();
+        replica.step(new ReplicaEvent.FlushDone(1));
+        assertThat(blocking()).isEmpty();
+
+        replica.flush();
+
+        assertThat(blocking().map(BlockingTransaction::transactionalId)).contains("app");
+    }
+
+    @Test
+    void drainRejectsWaitingBatchAndIgnoresItsGrant() {
+        lead();
+        write("a", 0);
+
+        replica.step(new ReplicaEvent.Drain());
+        grant();
+
+        assertThat(replica.outcome("a")).contains(new ProduceOutcome.Closed(false));
+        assertThat(replica.appends).isEmpty();
+    }
+
+    @Test
+    void lostLeadershipRejectsWaitingBatchAndIgnoresItsGrant() {
+        lead();
+        write("a", 0);
+
+        replica.image(
+                ReplicaHarness.assignment(2, 2, 2, List.of(1, 2), List.of(2)),
+                PartitionConfig.DEFAULT);
+        grant();
+
+        assertThat(replica.outcome("a"))
+                .contains(new ProduceOutcome.Rejected(new NotLeaderHint(2, 2), false));
+        assertThat(replica.appends).isEmpty();
+    }
+
+    @Test
+    void appendsNothingUntilARejectedFlushSucceeds() {
+        lead();
+        write("a", 0);
+        replica.step(new ReplicaEvent.FlushRejected("the disk is full"));
+        grant();
+        assertThat(replica.appends).isEmpty();
+
+        replica.flush();
+        replica.tick(100);
+        grant();
+
+        assertThat(replica.appends).hasSize(1);
+    }
+
+    @Test
+    void limitsAcknowledgementsThatWaitForACommit() {
+        lead();
+        replica.produce("plain", ReplicaHarness.plain(1), Acks.ALL);
+        for (int sequence = 1; sequence <= 10_001; sequence++) {
+            commit(sequence);
+        }
+
+        replica.flush();
+
+        assertThat(sent()).hasSize(10_000);
     }
 }

@@ -95,4 +95,45 @@ class ReplicaDiagnosticsTest {
 
         assertThat(report().isDiskFull()).isFalse();
     }
+
+    @Test
+    void reportsDiskFullUntilFlushSucceeds() {
+        leadTwoReplicas();
+        leader.step(new ReplicaEvent.FlushRejected("no room"));
+        assertThat(report().isDiskFull()).isTrue();
+
+        leader.flush();
+        assertThat(report().isDiskFull()).isFalse();
+    }
+
+    @Test
+    void leaderReportsTheCommittedRecordsThatItLacks() {
+        leadTwoReplicas();
+        leader.produce("a", plain(3), Acks.ALL);
+
+        leader.receive(
+                OTHER,
+                new ReplicaMessage.OpenSession(
+                        ReplicaHarness.session(OTHER, 7),
+                        1,
+                        ReplicaHarness.directory(OTHER),
+                        ReplicationLane.IN_SYNC,
+                        9,
+                        1,
+                        5,
+                        false));
+
+        assertThat(report().replicas().getLast().leaderMissingOffset()).hasValue(3);
+    }
+
+    @Test
+    void idleTimeOfCaughtUpFollowerIsNotLag() {
+        leadTwoReplicas();
+        leader.open(OTHER, 7, 1, 0, -1);
+        leader.ack(OTHER, 7, 1, 0, 0);
+
+        leader.nowMs += 900;
+
+        assertThat(report().replicas().getLast().lagMs()).isZero();
+    }
 }

@@ -259,4 +259,32 @@ class ReplicaFailureTest {
         assertThat(new RecoveredLogState(2, 9, 9, 3, 40).startingHighWatermark()).isEqualTo(9);
         assertThat(new RecoveredLogState(2, 9, 9, 3, 0).startingHighWatermark()).isEqualTo(2);
     }
+
+    @Test
+    void drainFlushesReplicatedTopicUnlessTheReplicaIsOffline() {
+        for (var isOffline : List.of(false, true)) {
+            var replica = new ReplicaHarness();
+            replica.image(alone(1), ReplicaHarness.config(Durability.REPLICATED, 1));
+            replica.produce("a", plain(1), Acks.ALL);
+            if (isOffline) {
+                replica.step(new ReplicaEvent.Failed("disk", true));
+            }
+
+            replica.step(new ReplicaEvent.Drain());
+
+            assertThat(replica.flushRequested).isEqualTo(!isOffline);
+        }
+    }
+
+    @Test
+    void leaderThatFailsBeforeCommittingInItsEpochDoesNotKnowRange() {
+        var replica =
+                new ReplicaHarness(new RecoveredLogState(0, 5, 5, 1, 3), ReplicaLimits.DEFAULT);
+        var both = List.of(NODE, OTHER);
+        replica.image(assignment(NODE, 2, 2, both, both), PartitionConfig.DEFAULT);
+
+        replica.step(new ReplicaEvent.Failed("flush failed", true));
+
+        assertThat(replica.replica.view().isHighWatermarkCurrent()).isFalse();
+    }
 }

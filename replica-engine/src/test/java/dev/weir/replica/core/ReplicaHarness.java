@@ -219,10 +219,31 @@ final class ReplicaHarness {
 
     void produce(String name, BatchSummary batch, Acks acks, OptionalInt epoch, long deadlineMs) {
         var ticket = new Ticket(name);
-        batches.put(ticket, batch);
-        step(
+        produce(
                 new ReplicaEvent.Produce(
                         ticket, batch, acks, epoch, deadlineMs, wallMs, OptionalLong.empty()));
+    }
+
+    /// Produces with `acks=all` and without a deadline.
+    ///
+    /// @param baseOffset present if the batch keeps the offsets of another log
+    /// @param transactionalId empty unless the batch is transactional
+    void produce(String name, BatchSummary batch, OptionalLong baseOffset, String transactionalId) {
+        produce(
+                new ReplicaEvent.Produce(
+                        new Ticket(name),
+                        batch,
+                        Acks.ALL,
+                        OptionalInt.empty(),
+                        Long.MAX_VALUE,
+                        wallMs,
+                        baseOffset,
+                        transactionalId));
+    }
+
+    private void produce(ReplicaEvent.Produce produce) {
+        batches.put(produce.ticket(), produce.batch());
+        step(produce);
     }
 
     void park(String name, long offset) {

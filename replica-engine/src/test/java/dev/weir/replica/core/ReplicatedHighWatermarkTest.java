@@ -144,4 +144,16 @@ class ReplicatedHighWatermarkTest {
         leader.flush();
         assertThat(leader.receipt("b").durableReplicas()).isEqualTo(BOTH);
     }
+
+    @Test
+    void onlyLeaderRemovesRecordsThatAreCommittedAndFlushedEverywhere() {
+        lead(Durability.REPLICATED, 2);
+        leader.produce("a", plain(3), Acks.ALL);
+        leader.flush();
+        leader.ack(OTHER, 7, 1, 3, 2);
+        assertThat(leader.replica.removableEnd()).isEqualTo(2);
+
+        leader.image(assignment(OTHER, 2, 2, BOTH, BOTH), config(Durability.REPLICATED, 2));
+        assertThat(leader.replica.removableEnd()).isZero();
+    }
 }
