@@ -9,9 +9,10 @@ if ! command -v mvn >/dev/null 2>&1; then
     exit 1
 fi
 # These options silence JDK 25's warnings about Maven's libraries, disable the optimizing JIT, which does not pay off in
-# a short build, and stop Maven from writing escape codes when it exits.
+# a short build, give the compiler the collector with the highest throughput, and stop Maven from writing escape codes
+# when it exits.
 MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -XX:TieredStopAtLevel=1 \
--Djansi.noreset=true ${MAVEN_OPTS-}"
+-XX:+UseParallelGC -Xms1g -Djansi.noreset=true ${MAVEN_OPTS-}"
 export MAVEN_OPTS
 # The commit that the build reports. Check for .git, because a source archive may be unpacked in another repository.
 commit=

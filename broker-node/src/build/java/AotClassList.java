@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/// Converts the sorted class lists in `src/main/aot` into the form from which the JVM builds an AOT
-/// cache. `pack.sh` runs it from source with the arguments `IMAGE SOURCE_DIRECTORY NAME...`; it
+/// Converts a sorted class list in `src/main/aot` into the form from which the JVM builds an AOT
+/// cache. `pack.sh` runs it from source with the arguments `IMAGE SOURCE_DIRECTORY NAME`; it
 /// reads `NAME.classes` there and writes `NAME.classlist` into the working directory.
 ///
 /// The JVM needs the classes first and then, for each class, an `@cp` line with the indexes of the
@@ -38,10 +38,8 @@ final class AotClassList {
                 var libraries = FileSystems.newFileSystem(image.resolve("lib/libraries.jar"))) {
             var roots = new ArrayList<>(List.of(weir.getPath("/"), libraries.getPath("/")));
             roots.addAll(modules.sorted().toList());
-            for (var name : List.of(args).subList(2, args.length)) {
-                var lines = Files.readAllLines(Path.of(args[1], name + ".classes"));
-                Files.write(Path.of(name + ".classlist"), convert(lines, roots));
-            }
+            var lines = Files.readAllLines(Path.of(args[1], args[2] + ".classes"));
+            Files.write(Path.of(args[2] + ".classlist"), convert(lines, roots));
         }
     }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -28,7 +29,7 @@ import java.util.zip.ZipOutputStream;
 ///
 /// - `merge DIRECTORY TARGET NATIVE` merges the jars in DIRECTORY into the jar TARGET and extracts
 ///   their native libraries into the directory NATIVE. Libraries for other platforms are dropped.
-/// - `settle CACHE..` clears timestamps in AOT caches: readings of the build machine's clock, so
+/// - `settle CACHE` clears timestamps in an AOT cache: readings of the build machine's clock, so
 ///   that builds are reproducible, and the jars' modification times, so that the cache stays valid
 ///   for a copy with different times.
 final class Payload {
@@ -40,11 +41,7 @@ final class Payload {
     public static void main(String[] args) throws IOException {
         switch (args[0]) {
             case "merge" -> merge(Path.of(args[1]), Path.of(args[2]), Path.of(args[3]));
-            case "settle" -> {
-                for (var cache : Arrays.asList(args).subList(1, args.length)) {
-                    clearTimestamps(Path.of(cache));
-                }
-            }
+            case "settle" -> clearTimestamps(Path.of(args[1]));
             default -> throw new IllegalArgumentException(args[0]);
         }
     }
@@ -74,7 +71,8 @@ final class Payload {
         merged.keySet().removeIf(name -> name.contains("tcnative") && name.endsWith(".so"));
         moveNatives(merged, natives);
         OldClasses.addStackMaps(merged);
-        try (var out = new ZipOutputStream(Files.newOutputStream(target))) {
+        try (var out =
+                new ZipOutputStream(new BufferedOutputStream(Files.newOutputStream(target)))) {
             for (var entry : merged.entrySet()) {
                 var zipEntry = new ZipEntry(entry.getKey());
                 zipEntry.setTimeLocal(ENTRY_TIME);

@@ -31,19 +31,21 @@ inputs=$( (
 if [ -x weir ] && [ "$(cat packed 2>/dev/null)" = "$inputs" ]; then exit 0; fi
 rm -f packed
 
+payload() { "$java_home/bin/java" -XX:+UseSerialGC "$module/src/build/java/Payload.java" "$@"; }
+image=$PWD/image
+rm -rf "$image"
+mkdir -p "$image/lib"
+payload merge lib "$image/lib/libraries.jar" "$image/native" &
+
 # The runtime changes only with the JDK.
 runtime=runtime-$( (cat "$java_home/release"; echo "$modules") | sha256sum | cut -c 1-16)
 if [ ! -d "$runtime" ]; then
     rm -rf runtime-*
-    "$java_home/bin/jlink" --add-modules "$modules" --no-header-files --no-man-pages \
+    "$java_home/bin/jlink" -J-XX:TieredStopAtLevel=1 --add-modules "$modules" --no-header-files --no-man-pages \
         --compress zip-0 --output "$runtime.new"
     mv "$runtime.new" "$runtime"
 fi
 
-payload() { "$java_home/bin/java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "$module/src/build/java/Payload.java" "$@"; }
-image=$PWD/image
-rm -rf "$image"
-mkdir -p "$image/lib"
 cp -a "$runtime" "$image/runtime"
 cp "$module/../LICENSE" "$image/LICENSE"
 if [ -n "$sbom" ]; then cp $sbom "$image/sbom.json"; fi
@@ -51,7 +53,7 @@ cp "$options"/*.jvm "$image"
 cp "$module/src/main/sh/launch.sh" "$image/weir"
 chmod 755 "$image/weir"
 cp weir.jar "$image/lib/weir.jar"
-payload merge lib "$image/lib/libraries.jar" "$image/native"
+wait $!
 
 # A manifest-only jar keeps the class path independent of the installation directory.
 {
@@ -61,24 +63,23 @@ payload merge lib "$image/lib/libraries.jar" "$image/native"
 "$java_home/bin/jar" --create --file "$image/app.jar" --manifest manifest --date="$timestamp"
 find "$image" -exec touch -h -d "$timestamp" {} +
 
-"$java_home/bin/java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "$module/src/build/java/AotClassList.java" \
-    "$image" "$module/src/main/aot" cli server
-
 # dump KIND   creates KIND.aot for a JVM with the options in KIND.jvm. To keep the cache reproducible, the JVM:
 # - uses the same class path as launch.sh, so that the build directory is not recorded;
 # - runs interpreted, because the JIT compilers create array classes at unpredictable times;
 # - has a heap that avoids all but the final garbage collection, whose timing would determine which weak references are
 #   cleared, and thus the order of rebuilt tables. Only 170 MB of the heap are touched.
 dump() {
+    "$java_home/bin/java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "$module/src/build/java/AotClassList.java" \
+        "$image" "$module/src/main/aot" "$1"
     image/runtime/bin/java @image/every.jvm "@image/$1.jvm" -Xint -Xms1500m -Xmx1500m -Xmn1100m \
         -Xlog:all=warning:stderr -Xshare:dump -XX:+AOTClassLinking \
         -XX:SharedClassListFile="$1.classlist" -XX:SharedArchiveFile="image/$1.aot" \
-        -cp /proc/self/fd/9/app.jar >"$1.aot.log" 2>&1 9<image
+        -cp /proc/self/fd/9/app.jar >"$1.aot.log" 2>&1 9<image || { tail -n 20 "$1.aot.log" >&2; exit 1; }
+    payload settle "$image/$1.aot"
 }
 dump cli &
-dump server || { tail -n 20 server.aot.log >&2; exit 1; }
-wait $! || { tail -n 20 cli.aot.log >&2; exit 1; }
-payload settle "$image/cli.aot" "$image/server.aot"
+dump server
+wait $!
 chmod 644 "$image"/*.aot
 find "$image" -exec touch -h -d "$timestamp" {} +
 
