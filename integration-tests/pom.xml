@@ -153,6 +153,16 @@
         </executions>
       </plugin>
       <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- Nodes in the test's JVM need less CPU time than processes, so more classes run at a time. -->
+          <systemPropertyVariables>
+            <junit.jupiter.execution.parallel.config.fixed.parallelism>6</junit.jupiter.execution.parallel.config.fixed.parallelism>
+            <junit.jupiter.execution.parallel.config.fixed.max-pool-size>6</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
+          </systemPropertyVariables>
+        </configuration>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
@@ -163,4 +173,65 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Merges the coverage of all modules' tests in target/site/jacoco-aggregate. JaCoCo considers only direct
+           dependencies. -->
+      <id>coverage</id>
+      <dependencies>
+        <dependency>
+          <groupId>dev.weir</groupId>
+          <artifactId>record-format</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>dev.weir</groupId>
+          <artifactId>server-common</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>dev.weir</groupId>
+          <artifactId>log-engine</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>dev.weir</groupId>
+          <artifactId>replica-engine</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>dev.weir</groupId>
+          <artifactId>metadata-quorum</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>dev.weir</groupId>
+          <artifactId>kafka-protocol</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>dev.weir</groupId>
+          <artifactId>broker-services</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>dev.weir</groupId>
+          <artifactId>simulator</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>aggregate</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>report-aggregate</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

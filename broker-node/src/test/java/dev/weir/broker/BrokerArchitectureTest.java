@@ -45,6 +45,7 @@ class BrokerArchitectureTest {
     static final JavaClasses CLASSES =
             new ClassFileImporter()
                     .withImportOption(new ImportOption.DoNotIncludeTests())
+                    .withImportOption(location -> !location.contains("-tests.jar"))
                     .importPackages("dev.weir.broker");
 
     private static final DescribedPredicate<JavaClass> ADAPTERS =

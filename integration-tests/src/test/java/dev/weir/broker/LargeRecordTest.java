@@ -166,6 +166,7 @@ class LargeRecordTest {
     }
 
     @Test
+    @Tag("long")
     void keepsFollowersInSyncDuringTransferLongerThanLagTime() {
         produce(client, new byte[1]);
         awaitFullIsr();

@@ -231,6 +231,7 @@ class BinaryIT {
     }
 
     @Test
+    @Tag("long")
     void doesNotUnpackIntoHomeThatMayBecomeDataDirectory() throws IOException {
         var data = Files.createDirectory(directory.resolve("data"));
         Files.createDirectory(data.resolve("lost+found"));
@@ -315,6 +316,7 @@ class BinaryIT {
 
     /// Simulates a host on which `/tmp` is mounted `noexec`.
     @Test
+    @Tag("long")
     void nativeCodecsWorkWithoutUsableTempDirectory() throws Exception {
         // Given a cluster that has no temporary directory to extract a native library to
         var options = "-Djava.io.tmpdir=" + directory.resolve("missing");

@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 /// Tests `weir consume --group` against a real node: where it starts, what it commits, and how
 /// members share a topic.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("long")
 class ConsumeGroupCommandIT {
 
     private DevNodeProcess node;
@@ -102,7 +103,6 @@ class ConsumeGroupCommandIT {
     }
 
     @Test
-    @Tag("long")
     void membersShareTopicAndExitAtEnd() {
         createTopic("shared", 4);
         var lines = produce("shared", 0, 20_000);
@@ -126,7 +126,6 @@ class ConsumeGroupCommandIT {
     }
 
     @Test
-    @Tag("long")
     void newGroupStartsAtEarliestUnlessFromLatestIsSet() {
         createTopic("late", 1);
         var early = produce("late", 0, 5);

@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +27,7 @@ import java.util.Map;
 /// brokers and their command-line tools. `docs/internals/field-cases.md` lists these and further
 /// cases.
 @Timeout(180)
+@Tag("long")
 class FieldCasesIT {
 
     /// A default locale in which `%d` produces non-ASCII digits.

@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonObject;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -16,6 +17,7 @@ import java.nio.file.Path;
 import java.util.stream.StreamSupport;
 
 /// Tests `weir cluster metadata` with `--at` and `--watch` against a real node.
+@Tag("long")
 class MetadataCommandIT {
 
     @TempDir Path directory;

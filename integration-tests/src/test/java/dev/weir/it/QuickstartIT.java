@@ -3,6 +3,7 @@ package dev.weir.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +31,7 @@ class QuickstartIT {
     }
 
     @Test
+    @Tag("long")
     void runsWithBuiltInText() {
         CliRunner.run("quickstart").assertSucceeded();
     }

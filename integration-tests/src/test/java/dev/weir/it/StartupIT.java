@@ -10,6 +10,7 @@ import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.testkit.FreePorts;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ import java.util.regex.Pattern;
 
 /// Tests how `weir dev`, `weir server` and `weir format` start and stop, and the errors that
 /// commands print for invalid configurations, directories and arguments.
+@Tag("long")
 class StartupIT {
 
     /// The warnings that a correctly configured node logs on a busy machine.

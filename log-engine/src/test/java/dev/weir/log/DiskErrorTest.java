@@ -10,12 +10,14 @@ import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
 /// Injects an I/O error at each disk operation of a seeded workload in turn. Nothing may be
 /// acknowledged after the error, and all records acknowledged before it must survive a restart.
+@Tag("long")
 class DiskErrorTest {
 
     private static final long SEED = 5;

@@ -9,6 +9,7 @@ import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.nio.file.Path;
@@ -275,6 +276,7 @@ class LogCompactionTest {
     /// Simulates a power loss after each disk operation of a compaction pass. The recovered log
     /// must have all its keys, also after another compaction.
     @Test
+    @Tag("long")
     void crashAtAnyOperationLosesNoKey() {
         fill(150, 6, 1);
         keyed.compact(5_000);

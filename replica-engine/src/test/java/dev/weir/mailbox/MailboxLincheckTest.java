@@ -2,6 +2,7 @@
 package dev.weir.mailbox;
 
 import org.jetbrains.lincheck.Lincheck;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -10,6 +11,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /// Model-checks [Mailbox] with Lincheck, which explores the thread interleavings of a few
 /// concurrent offers.
+@Tag("long")
 class MailboxLincheckTest {
 
     private static final int INVOCATIONS = 150;

@@ -164,6 +164,7 @@ class SimulatorTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("long")
     void sameSeedIsDeterministic(SimulationScenario scenario) {
         SimulatorLogging.disable();
         var first = new ArrayList<Long>();

@@ -21,6 +21,7 @@ class ConfigKeyUsageTest {
     private static final JavaClasses WEIR =
             new ClassFileImporter()
                     .withImportOption(new ImportOption.DoNotIncludeTests())
+                    .withImportOption(location -> !location.contains("-tests.jar"))
                     .importPackages("dev.weir.broker", "dev.weir.cli");
 
     @Test

@@ -23,6 +23,7 @@ import io.grpc.Channel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -81,6 +82,7 @@ class WatchAndConnectionLimitsTest {
     }
 
     @Test
+    @Tag("long")
     void endsWatchThatIsReadTooSlowly() throws Exception {
         try (var node = TestCluster.singleNode(directory)) {
             var topic = new TestApiClient(node.channel()).createTopic("busy", 1);

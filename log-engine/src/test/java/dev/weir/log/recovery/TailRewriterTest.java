@@ -18,6 +18,7 @@ import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -114,6 +115,7 @@ class TailRewriterTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 13, 40, 89})
+    @Tag("long")
     void crashDuringRewriteLosesNoDurableRecords(int durableCount) {
         failAndClear(durableCount, "");
         disk.observe(

@@ -3,10 +3,12 @@ package dev.weir.replica.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tests the replication protocol as a whole by running [ReplicaGroupSimulation] with many seeds.
 /// To rerun one seed, pass `-Dreplica.group.from=SEED -Dreplica.group.seeds=1`.
+@Tag("long")
 class ReplicaGroupSimulationTest {
 
     private static final long FROM = Long.getLong("replica.group.from", 1);
