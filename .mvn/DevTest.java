@@ -33,8 +33,8 @@ import java.util.zip.CRC32;
 
 import javax.tools.ToolProvider;
 
-/// Implements `./weir-dev test`: compiles incrementally and runs test classes with JUnit's
-/// console launcher.
+/// Implements `./weir-dev test`: compiles incrementally and runs test classes with JUnit's console
+/// launcher.
 ///
 /// Maven (profile `dev-test`) only resolves class paths and generates sources, and runs only after
 /// a POM or a `.proto` file has changed. Classes are compiled into `target/dev-test`, so they never

@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /// Converts a sorted class list in `src/main/aot` into the form from which the JVM builds an AOT
-/// cache. `pack.sh` runs it from source with the arguments `IMAGE SOURCE_DIRECTORY NAME`; it
-/// reads `NAME.classes` there and writes `NAME.classlist` into the working directory.
+/// cache. `pack.sh` runs it from source with the arguments `IMAGE SOURCE_DIRECTORY NAME`; it reads
+/// `NAME.classes` there and writes `NAME.classlist` into the working directory.
 ///
 /// The JVM needs the classes first and then, for each class, an `@cp` line with the indexes of the
 /// constant pool entries to resolve in advance. Recorded indexes differ between training runs and

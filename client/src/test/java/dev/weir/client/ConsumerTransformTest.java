@@ -2,6 +2,7 @@
 package dev.weir.client;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -122,7 +123,10 @@ class ConsumerTransformTest {
                         .unstarted(
                                 () -> {
                                     var epoch = String.valueOf(group.assign());
-                                    await().until(() -> group.received.contains(epoch) || Thread.interrupted());
+                                    await().until(
+                                                    () ->
+                                                            group.received.contains(epoch)
+                                                                    || Thread.interrupted());
                                     group.assign(0, 1, 2);
                                 });
 

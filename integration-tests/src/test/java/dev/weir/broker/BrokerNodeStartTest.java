@@ -50,7 +50,8 @@ class BrokerNodeStartTest {
 
     @Test
     void rejectsDirectoryOfAnotherCluster() {
-        TestNodeSettings.format(BrokerConfig.of(TestNodeSettings.ofSingleNode(directory, UUID.randomUUID())));
+        TestNodeSettings.format(
+                BrokerConfig.of(TestNodeSettings.ofSingleNode(directory, UUID.randomUUID())));
         var other = UUID.randomUUID();
 
         assertStartFails(TestNodeSettings.ofSingleNode(directory, other))

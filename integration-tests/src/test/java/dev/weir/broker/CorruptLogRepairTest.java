@@ -2,6 +2,7 @@
 package dev.weir.broker;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.NewTopic;

@@ -40,7 +40,8 @@ class HostNamesTest {
 
     @Test
     void clientsAndNodesConnectToHostsWithUnderscore() throws Exception {
-        try (var first = TestCluster.singleNode(directory.resolve("1"), named("weir_1", Map.of()))) {
+        try (var first =
+                TestCluster.singleNode(directory.resolve("1"), named("weir_1", Map.of()))) {
             var bootstrap = first.config().internalAdvertisedAddress().toString();
             var voter = first.config().quorumListenAddress() + ":" + UUID.randomUUID();
             var second =

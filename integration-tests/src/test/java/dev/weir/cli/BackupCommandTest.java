@@ -4,8 +4,8 @@ package dev.weir.cli;
 import static dev.weir.cli.KafkaTopicFixture.dump;
 import static dev.weir.cli.KafkaTopicFixture.produce;
 import static dev.weir.cli.KafkaTopicFixture.record;
-
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -218,8 +218,7 @@ class BackupCommandTest {
                 .anyMatch(each -> each.value().equals("9000"));
         try (var consumer = target.consumer(ConsumerConfig.of("half", "seven"))) {
             var offsets = new ArrayList<Long>();
-            await()
-                    .until(
+            await().until(
                             () -> {
                                 consumer.poll(Duration.ofMillis(50))
                                         .forEach(each -> offsets.add(each.offset()));
@@ -414,11 +413,11 @@ class BackupCommandTest {
         fill("table", 0, 10, 10);
         create("--topic table").succeeded();
         produce(from, "none", 1, _ -> new ProducerRecord<>("table", 0, "k7".getBytes(UTF_8), null));
-        await()
-                .until(
+        await().until(
                         () -> {
                             produce(from, "none", 12, i -> record("table", 0, i % 3, 100_000));
-                            return dump(from, "table").stream().noneMatch(line -> line.contains("'k7'"));
+                            return dump(from, "table").stream()
+                                    .noneMatch(line -> line.contains("'k7'"));
                         });
         // Stop compaction from changing the source during the comparison.
         source.admin()
@@ -445,9 +444,10 @@ class BackupCommandTest {
                         "shrunk",
                         new TopicChange(0, Map.of("cleanup.policy", "compact"), List.of()),
                         AlterMode.ALLOW_DELETION);
-        await()
-                .until(
-                        () -> source.admin().describeReplicas("shrunk").getFirst().sizeBytes() < 2_500_000);
+        await().until(
+                        () ->
+                                source.admin().describeReplicas("shrunk").getFirst().sizeBytes()
+                                        < 2_500_000);
 
         var second = create("--topic shrunk --output json");
 
@@ -482,13 +482,14 @@ class BackupCommandTest {
         createWhile(
                         "hot",
                         () ->
-                                await()
-                                        .until(
+                                await().until(
                                                 () -> {
                                                     fill("hot", 0, 60, 100_000);
                                                     return dump(from, "hot").stream()
                                                             .noneMatch(
-                                                                    line -> line.startsWith("0@000000058"));
+                                                                    line ->
+                                                                            line.startsWith(
+                                                                                    "0@000000058"));
                                                 }))
                 .succeeded();
         restore("").succeeded();
@@ -554,8 +555,7 @@ class BackupCommandTest {
         target.admin().deleteTopic("busy");
         target.admin().createTopic(new NewTopic("busy", 1, 1, Map.of("segment.ms", "5000")), false);
         try (var _ = target.consumer(ConsumerConfig.of("active", "busy"))) {
-            await()
-                    .until(
+            await().until(
                             () ->
                                     target.admin().listGroups().stream()
                                             .anyMatch(

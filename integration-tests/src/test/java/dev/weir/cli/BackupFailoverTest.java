@@ -72,8 +72,7 @@ class BackupFailoverTest {
     /// Runs a command through a node that is not the leader, and stops the leader in the middle.
     private static void runWhileLeaderStops(String command, int leader) throws Exception {
         try (var proxy = TcpProxy.to(cluster.node(leader % 3 + 1).port()).holdAfter(2_000_000)) {
-            var result =
-                    CompletableFuture.supplyAsync(() -> CliRunResult.of(command + via(proxy)));
+            var result = CompletableFuture.supplyAsync(() -> CliRunResult.of(command + via(proxy)));
             proxy.held().get(1, TimeUnit.MINUTES);
             cluster.stop(leader);
             proxy.release();
@@ -112,8 +111,7 @@ class BackupFailoverTest {
     private static void runWhileReplicaIsReassigned(String command) throws Exception {
         try (var proxy = TcpProxy.to(cluster.node(1).port()).holdAfter(1_000_000);
                 var client = WeirClient.connect(address(1))) {
-            var result =
-                    CompletableFuture.supplyAsync(() -> CliRunResult.of(command + via(proxy)));
+            var result = CompletableFuture.supplyAsync(() -> CliRunResult.of(command + via(proxy)));
             proxy.held().get(1, TimeUnit.MINUTES);
             Supplier<List<Integer>> replicas =
                     () -> client.admin().describeTopic("moving").partitions().getFirst().replicas();

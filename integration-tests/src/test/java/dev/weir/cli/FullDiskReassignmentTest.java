@@ -2,6 +2,7 @@
 package dev.weir.cli;
 
 import static dev.weir.testkit.Await.repeatUntil;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -96,8 +97,7 @@ class FullDiskReassignmentTest {
                         .setAcks(Acks.ACKS_LEADER)
                         .setRecords(RecordSet.newBuilder().addRecords(record));
         try {
-            ProduceServiceGrpc.newBlockingStub(cluster.channel(nodeId))
-                    .append(request.build());
+            ProduceServiceGrpc.newBlockingStub(cluster.channel(nodeId)).append(request.build());
             return false;
         } catch (StatusRuntimeException e) {
             return e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED;

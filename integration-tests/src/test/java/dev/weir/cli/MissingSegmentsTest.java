@@ -2,6 +2,7 @@
 package dev.weir.cli;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
@@ -81,15 +82,16 @@ class MissingSegmentsTest {
         client.close();
         client = WeirClient.connect(bootstrap());
 
-        await()
-                .until(
-                        () -> state("refilled").isr().size() == 3 && read("refilled").equals(offsets(0, 0)));
+        await().until(
+                        () ->
+                                state("refilled").isr().size() == 3
+                                        && read("refilled").equals(offsets(0, 0)));
         for (var topic : topics.subList(1, topics.size())) {
-            await()
-                    .until(
+            await().until(
                             () ->
                                     state(topic).leader().isEmpty()
-                                            && weir("topic", "salvage", topic).contains("can be salvaged"));
+                                            && weir("topic", "salvage", topic)
+                                                    .contains("can be salvaged"));
         }
         assertThat(weir("explain", "partition", "oldest", "0"))
                 .contains("weir topic salvage oldest");
@@ -194,10 +196,10 @@ class MissingSegmentsTest {
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             long end = reader.offsetFor(partition, StartPosition.LATEST);
             reader.assign(partition, StartPosition.at(0));
-            await()
-                    .until(
+            await().until(
                             () -> {
-                                reader.poll(Duration.ofMillis(100)).forEach(it -> offsets.add(it.offset()));
+                                reader.poll(Duration.ofMillis(100))
+                                        .forEach(it -> offsets.add(it.offset()));
                                 return reader.position(partition).orElse(0) >= end;
                             });
         }
@@ -215,8 +217,7 @@ class MissingSegmentsTest {
                         config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             consumer.assign(List.of(partition));
             consumer.seek(partition, 0);
-            await()
-                    .until(
+            await().until(
                             () -> {
                                 consumer.poll(Duration.ofMillis(100))
                                         .forEach(it -> offsets.add(it.offset()));

@@ -84,7 +84,8 @@ class QuorumGuideTest {
                 .as("an interrupted change continues")
                 .containsExactly(
                         "step 1 of 1: added node 3; voters 1,2,3", "the voters are now 1,2,3");
-        assertThat(operator.run("cluster voters 1,2,3").succeeded()).startsWith("nothing to change");
+        assertThat(operator.run("cluster voters 1,2,3").succeeded())
+                .startsWith("nothing to change");
         operator.run("topic alter orders --replication-factor 3").succeeded();
         awaitThreeInSyncReplicas();
 

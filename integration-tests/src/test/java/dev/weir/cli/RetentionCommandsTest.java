@@ -41,14 +41,15 @@ class RetentionCommandsTest {
         cluster =
                 TestCluster.builder(directory)
                         .nodes(3)
-                        .settings(id ->
-                                Map.of(
-                                        "retention.ms",
-                                        id == 2 ? "1ms" : "-1",
-                                        "offsets.retention.ms",
-                                        id == 2 ? "1s" : "30d",
-                                        "log.retention.check.interval.ms",
-                                        "100ms"))
+                        .settings(
+                                id ->
+                                        Map.of(
+                                                "retention.ms",
+                                                id == 2 ? "1ms" : "-1",
+                                                "offsets.retention.ms",
+                                                id == 2 ? "1s" : "30d",
+                                                "log.retention.check.interval.ms",
+                                                "100ms"))
                         .start();
         client = WeirClient.connect(address(1));
     }

@@ -44,8 +44,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/// Tests each major capability once, end to end, on three secure nodes that were set up with
-/// `weir cluster init`. Longer tests cover the details of each capability.
+/// Tests each major capability once, end to end, on three secure nodes that were set up with `weir
+/// cluster init`. Longer tests cover the details of each capability.
 @Timeout(120)
 class SecureClusterCapabilitiesTest {
     private static final String USER = "alice";

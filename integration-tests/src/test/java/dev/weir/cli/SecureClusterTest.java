@@ -2,6 +2,7 @@
 package dev.weir.cli;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -188,8 +189,7 @@ class SecureClusterTest {
         try (var client = WeirClient.connect(operator.asAdmin());
                 var auditor = client.consumer(ConsumerConfig.of("auditors", "receipts"))) {
             var receipts = new ArrayList<ConsumerRecord>();
-            await()
-                    .until(
+            await().until(
                             () ->
                                     receipts.addAll(auditor.poll(Duration.ofSeconds(1)))
                                             && receipts.size() == 4);
@@ -315,13 +315,13 @@ class SecureClusterTest {
                     out ->
                             out.contains("TLS prevents connections to node 4")
                                     && out.contains(cause));
-            await()
-                    .until(
+            await().until(
                             () ->
                                     foreign.problems().current().stream()
                                             .anyMatch(
                                                     problem ->
-                                                            problem.code() == HealthCode.PEER_TLS_FAILED));
+                                                            problem.code()
+                                                                    == HealthCode.PEER_TLS_FAILED));
 
             // The right files repair the node without a restart.
             renew("");
@@ -407,8 +407,7 @@ class SecureClusterTest {
     }
 
     private static void awaitProblem(int id, HealthCode code, String text) throws Exception {
-        await()
-                .until(
+        await().until(
                         () ->
                                 cluster.node(id).problems().current().stream()
                                         .anyMatch(

@@ -60,7 +60,10 @@ class SecuringRunningClusterTest {
             operator.run("acl grant orders-app --write orders" + asAdmin).succeeded();
             var application = certificates.resolve("users/orders-app");
             restartEach(
-                    operator, writes, asAdmin, id -> operator.unset(id, "insecure.peer.connections"));
+                    operator,
+                    writes,
+                    asAdmin,
+                    id -> operator.unset(id, "insecure.peer.connections"));
             writes.startGrpc(plaintext.withTls(application));
             writes.startKafka(cluster.bootstrap(), Optional.of(application));
             writes.awaitProgress();

@@ -106,7 +106,8 @@ class StaticConfigurationTest {
         cluster.stopAll();
         cluster.start(2, 3);
 
-        var volume = Files.move(operator.dataDir(1), operator.dataDir(1).resolveSibling("unmounted"));
+        var volume =
+                Files.move(operator.dataDir(1), operator.dataDir(1).resolveSibling("unmounted"));
         cluster.start(1);
         awaitReady(1);
         operator.loseDisk(1);
@@ -166,7 +167,8 @@ class StaticConfigurationTest {
         cluster.stop(1);
         Files.delete(operator.dataDir(1).resolve("initial-voters"));
         Files.move(
-                operator.dataDir(1).resolve("metadata"), operator.dataDir(1).resolveSibling("lost"));
+                operator.dataDir(1).resolve("metadata"),
+                operator.dataDir(1).resolveSibling("lost"));
 
         cluster.startWithoutWaiting(1);
 

@@ -2,8 +2,8 @@
 package dev.weir.cli;
 
 import static dev.weir.cli.KafkaTopicFixture.dump;
-
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

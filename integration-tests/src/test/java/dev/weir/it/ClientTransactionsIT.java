@@ -3,6 +3,7 @@ package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
 import static dev.weir.testkit.Await.repeatUntil;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -96,7 +97,9 @@ class ClientTransactionsIT {
                             () ->
                                     IntStream.range(0, PARTITIONS)
                                             .allMatch(
-                                                    each -> read("copies", each).size() >= written.get()));
+                                                    each ->
+                                                            read("copies", each).size()
+                                                                    >= written.get()));
         } finally {
             isStopped.set(true);
         }

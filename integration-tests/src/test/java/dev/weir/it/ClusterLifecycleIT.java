@@ -177,14 +177,20 @@ class ClusterLifecycleIT {
                 .until(
                         () ->
                                 replicasOn(4, client) == PARTITIONS * 3 / 4
-                                        && client.admin().reassignments().list().getReassignmentsCount()
+                                        && client.admin()
+                                                        .reassignments()
+                                                        .list()
+                                                        .getReassignmentsCount()
                                                 == 0);
         awaitCluster("node 4 leads a partition")
                 .until(
                         () ->
                                 ProcessCluster.partitions(client, TOPIC).stream()
                                         .anyMatch(
-                                                partition -> partition.leader().equals(OptionalInt.of(4))));
+                                                partition ->
+                                                        partition
+                                                                .leader()
+                                                                .equals(OptionalInt.of(4))));
     }
 
     private static void decommission(ProcessCluster cluster, WeirClient client) {

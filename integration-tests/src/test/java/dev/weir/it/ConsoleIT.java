@@ -251,8 +251,8 @@ class ConsoleIT {
                 .until(
                         () ->
                                 browser.run(
-                                                        "return document.querySelector('.records tbody"
-                                                                + " time').textContent")
+                                                        "return document.querySelector('.records"
+                                                                + " tbody time').textContent")
                                                 .compareTo(first)
                                         > 0);
         browser.screenshot(screenshotPath("records"));
@@ -306,7 +306,8 @@ class ConsoleIT {
                                         .anyMatch(
                                                 each ->
                                                         each.partition().equals(partition)
-                                                                && each.committedOffset().orElse(-1) == 0));
+                                                                && each.committedOffset().orElse(-1)
+                                                                        == 0));
     }
 
     @Test
@@ -346,7 +347,9 @@ class ConsoleIT {
         awaitCluster("a chart is drawn")
                 .until(
                         () ->
-                                browser.run("return String(!!document.querySelector('.chart canvas'))")
+                                browser.run(
+                                                "return String(!!document.querySelector('.chart"
+                                                        + " canvas'))")
                                         .equals("true"));
         browser.screenshot(screenshotPath("overview"));
         assertThat(browser.log()).isEmpty();

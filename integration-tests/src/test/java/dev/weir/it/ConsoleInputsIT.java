@@ -262,7 +262,8 @@ class ConsoleInputsIT {
                     .until(
                             () -> {
                                 members.forEach(member -> member.poll(Duration.ofMillis(50)));
-                                return members.stream().allMatch(member -> member.assignment().size() == 3);
+                                return members.stream()
+                                        .allMatch(member -> member.assignment().size() == 3);
                             });
             console.load("groups");
             for (int width : List.of(1280, 390)) {

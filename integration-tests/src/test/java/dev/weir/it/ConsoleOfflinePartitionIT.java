@@ -2,6 +2,7 @@
 package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ProducerRecord;
@@ -101,7 +102,8 @@ class ConsoleOfflinePartitionIT {
                                         .anyMatch(
                                                 each ->
                                                         each.partition().equals(first)
-                                                                && each.committedOffset().orElse(-1) == 0));
+                                                                && each.committedOffset().orElse(-1)
+                                                                        == 0));
 
         page.show("topic?name=single&tab=records");
         page.click("Delete…");

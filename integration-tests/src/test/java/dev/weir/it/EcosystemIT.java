@@ -108,7 +108,13 @@ class EcosystemIT {
                             () ->
                                     counts().size() == CUSTOMERS.size()
                                             && counts().values().stream()
-                                                    .allMatch(n -> n >= 2L * LINES / CUSTOMERS.size()));
+                                                    .allMatch(
+                                                            n ->
+                                                                    n
+                                                                            >= 2L
+                                                                                    * LINES
+                                                                                    / CUSTOMERS
+                                                                                            .size()));
         }
         cluster.nodes().stream().filter(node -> !node.isAlive()).forEach(ClusterNodeProcess::start);
     }

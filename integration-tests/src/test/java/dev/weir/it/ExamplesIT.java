@@ -5,8 +5,8 @@ import static dev.weir.api.v1.AclOperation.ACL_OPERATION_READ;
 import static dev.weir.api.v1.AclOperation.ACL_OPERATION_WRITE;
 import static dev.weir.api.v1.AclResourceType.ACL_RESOURCE_TYPE_GROUP;
 import static dev.weir.api.v1.AclResourceType.ACL_RESOURCE_TYPE_TOPIC;
-
 import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.AclBinding;
@@ -298,7 +298,8 @@ class ExamplesIT {
                                                         each.hasLag()
                                                                 ? each.getLag() == 0
                                                                 : each.hasHighWatermark()
-                                                                        && each.getHighWatermark() == 0);
+                                                                        && each.getHighWatermark()
+                                                                                == 0);
                             } catch (StatusRuntimeException e) {
                                 // The group coordinator may be moving to another node.
                                 return false;

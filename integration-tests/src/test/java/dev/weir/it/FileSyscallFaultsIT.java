@@ -193,7 +193,9 @@ class FileSyscallFaultsIT {
                     .until(
                             () ->
                                     ProcessCluster.partitions(other, topic).stream()
-                                            .noneMatch(partition -> partition.isr().contains(node.id())));
+                                            .noneMatch(
+                                                    partition ->
+                                                            partition.isr().contains(node.id())));
         }
         load.awaitMore(200);
         load.awaitWritesToEveryPartition();

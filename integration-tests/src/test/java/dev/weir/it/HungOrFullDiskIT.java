@@ -119,10 +119,13 @@ class HungOrFullDiskIT {
                     .until(
                             () -> {
                                 for (var i = 0; i < PARTITIONS; i++) {
-                                    producer.send(ProducerRecord.of("more", null, value).withPartition(i))
+                                    producer.send(
+                                                    ProducerRecord.of("more", null, value)
+                                                            .withPartition(i))
                                             .join();
                                 }
-                                return node.logText().contains("Rejecting writes for lack of disk space");
+                                return node.logText()
+                                        .contains("Rejecting writes for lack of disk space");
                             });
         }
     }

@@ -55,9 +55,7 @@ class KafkaFailoverIT {
         try (var client = cluster.connect()) {
             var topic = "kafka-failover";
             cluster.createTopic(client, topic, 1);
-            var pace =
-                    new VerifiableWorkload.Pace(
-                            1, Duration.ofMillis(1), Await.TIMEOUT);
+            var pace = new VerifiableWorkload.Pace(1, Duration.ofMillis(1), Await.TIMEOUT);
             try (var load = new VerifiableWorkload(topic, 1, cluster.connection(), pace)) {
                 load.addProducer(kafka);
                 load.addReader(kafka);

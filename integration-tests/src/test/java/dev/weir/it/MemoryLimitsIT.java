@@ -2,6 +2,7 @@
 package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -382,7 +383,9 @@ class MemoryLimitsIT {
                                     new RawKafkaConnection(
                                             cluster.node(LEADER), ApiKeys.DESCRIBE_CONFIGS, 4)) {
                                 admin.send(request);
-                                return admin.receive(DescribeConfigsResponseData.class).results().size()
+                                return admin.receive(DescribeConfigsResponseData.class)
+                                                .results()
+                                                .size()
                                         == 1_000;
                             } catch (IOException _) {
                                 return false;

@@ -58,7 +58,9 @@ class MultipleDisksIT {
                 disk.fail();
                 awaitCluster("node 2 is in sync only for the partitions on its healthy disk")
                         .until(
-                                () -> inSync(client.admin().describeTopic("orders"), 2) == PARTITIONS / 2);
+                                () ->
+                                        inSync(client.admin().describeTopic("orders"), 2)
+                                                == PARTITIONS / 2);
                 load.awaitMore(500);
 
                 // Then other nodes lead the partitions of that disk, and node 2 keeps serving the
@@ -75,7 +77,9 @@ class MultipleDisksIT {
                 node.awaitReady();
                 awaitCluster("the replicas on the healthy disk are in sync")
                         .until(
-                                () -> inSync(client.admin().describeTopic("orders"), 2) == PARTITIONS / 2);
+                                () ->
+                                        inSync(client.admin().describeTopic("orders"), 2)
+                                                == PARTITIONS / 2);
                 node.terminate();
                 disk.remount();
                 node.start();

@@ -74,9 +74,7 @@ class PowerLossIT {
             for (var round = 0; needsMorePowerLosses(round); round += POWER_LOSSES_PER_TOPIC) {
                 var topic = "cut-" + round;
                 cluster.createTopic(client, topic, PARTITIONS);
-                var pace =
-                        new VerifiableWorkload.Pace(
-                                1, RECORD_INTERVAL, Await.TIMEOUT);
+                var pace = new VerifiableWorkload.Pace(1, RECORD_INTERVAL, Await.TIMEOUT);
                 try (var load =
                         VerifiableWorkload.start(topic, PARTITIONS, pace, cluster.connection())) {
                     for (var i = 0; i < POWER_LOSSES_PER_TOPIC; i++) {

@@ -296,7 +296,9 @@ final class ProcessCluster implements AutoCloseable {
                                                 partition ->
                                                         partition.leader().isPresent()
                                                                 && partition.isr().size()
-                                                                        == partition.replicas().size()));
+                                                                        == partition
+                                                                                .replicas()
+                                                                                .size()));
     }
 
     /// Waits until a controller is active and exactly the running nodes are unfenced.

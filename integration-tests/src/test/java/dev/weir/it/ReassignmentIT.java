@@ -2,6 +2,7 @@
 package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.Reassignment;
@@ -91,7 +92,12 @@ class ReassignmentIT {
         awaitCluster("a partial copy")
                 .until(
                         () ->
-                                client.admin().reassignments().list().getReassignmentsList().stream()
+                                client
+                                        .admin()
+                                        .reassignments()
+                                        .list()
+                                        .getReassignmentsList()
+                                        .stream()
                                         .anyMatch(ReassignmentIT::isPartiallyCopied));
         int victim =
                 switch (role) {

@@ -2,6 +2,7 @@
 package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ClientException;
@@ -121,7 +122,9 @@ class ReplicaCatchUpIT {
             // Then the other nodes stay in the ISR while it catches up
             awaitCluster("the restarted node catches up")
                     .until(
-                            () -> isCaughtUp("bulk", otherNodes) && isCaughtUp("steady", otherNodes));
+                            () ->
+                                    isCaughtUp("bulk", otherNodes)
+                                            && isCaughtUp("steady", otherNodes));
             load.awaitMore(100);
             load.stopAndVerify();
         }

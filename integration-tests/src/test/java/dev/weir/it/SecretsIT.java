@@ -2,6 +2,7 @@
 package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
@@ -158,7 +159,10 @@ class SecretsIT {
                 .until(
                         () ->
                                 IntStream.rangeClosed(1, NODES)
-                                        .allMatch(id -> logs.resolve(id + ".out").toFile().length() > 0));
+                                        .allMatch(
+                                                id ->
+                                                        logs.resolve(id + ".out").toFile().length()
+                                                                > 0));
     }
 
     /// Creates the tokens, and returns the settings with which nodes accept the genuine one.
@@ -332,7 +336,9 @@ class SecretsIT {
         Files.writeString(tls.resolve("tls.crt"), Files.readString(tls.resolve("tls.key")));
         awaitCluster("the node rejects the file")
                 .until(
-                        () -> read(root.resolve("logs/3.err")).contains("does not contain certificates"));
+                        () ->
+                                read(root.resolve("logs/3.err"))
+                                        .contains("does not contain certificates"));
         weir(tls, "topic list");
     }
 

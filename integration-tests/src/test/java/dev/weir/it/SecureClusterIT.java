@@ -2,6 +2,7 @@
 package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -149,7 +150,8 @@ class SecureClusterIT {
                                             .anyMatch(
                                                     line ->
                                                             line.contains("certificate_not_node")
-                                                                    && line.contains(listener.label())));
+                                                                    && line.contains(
+                                                                            listener.label())));
         }
         assertThat(health(root.resolve("node-2/tls"), address(node, Listener.INTERNAL)))
                 .isEqualTo(ServingStatus.SERVING);

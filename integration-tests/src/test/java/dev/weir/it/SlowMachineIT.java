@@ -176,7 +176,8 @@ class SlowMachineIT {
                                         .until(
                                                 () ->
                                                         leadsNothing(client, slow)
-                                                                && cluster.controller(client) != slow);
+                                                                && cluster.controller(client)
+                                                                        != slow);
                             });
                 });
     }

@@ -2,6 +2,7 @@
 package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ClusterDescription;
@@ -49,8 +50,7 @@ final class VerifiableWorkload implements AutoCloseable {
     /// @param burst how many records are sent to one partition after each `interval`
     /// @param timeout the timeout of every wait; the delivery timeout is twice as long
     record Pace(int burst, Duration interval, Duration timeout) {
-        static final Pace DEFAULT =
-                new Pace(1, Duration.ofMillis(4), Await.TIMEOUT);
+        static final Pace DEFAULT = new Pace(1, Duration.ofMillis(4), Await.TIMEOUT);
     }
 
     /// The observations and violations of a finished workload.
@@ -343,7 +343,8 @@ final class VerifiableWorkload implements AutoCloseable {
                                                 .filter(
                                                         each ->
                                                                 each.committedOffset().orElse(0)
-                                                                        >= target.get(each.partition()))
+                                                                        >= target.get(
+                                                                                each.partition()))
                                                 .count()
                                         == partitions);
     }
@@ -356,7 +357,9 @@ final class VerifiableWorkload implements AutoCloseable {
                         () -> {
                             for (var i = 0; i < partitions; i++) {
                                 var partition = new TopicPartition(topic, i);
-                                known.put(partition, reader.offsetFor(partition, StartPosition.LATEST));
+                                known.put(
+                                        partition,
+                                        reader.offsetFor(partition, StartPosition.LATEST));
                             }
                             return true;
                         });

@@ -2,6 +2,7 @@
 package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
+
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.client.NewTopic;
@@ -27,9 +28,7 @@ class VerifiableWorkloadIT {
             // A compacted topic rejects the workload's records, which have no keys.
             var topic = new NewTopic("table", 1, 1, Map.of("cleanup.policy", "compact"));
             client.admin().createTopic(topic, false);
-            var pace =
-                    new VerifiableWorkload.Pace(
-                            1, Duration.ofMillis(200), Await.TIMEOUT);
+            var pace = new VerifiableWorkload.Pace(1, Duration.ofMillis(200), Await.TIMEOUT);
 
             assertThatThrownBy(
                             () -> {
@@ -67,7 +66,10 @@ class VerifiableWorkloadIT {
                     .until(
                             () ->
                                     Thread.getAllStackTraces().keySet().stream()
-                                            .noneMatch(thread -> thread.getName().endsWith("abandoned")));
+                                            .noneMatch(
+                                                    thread ->
+                                                            thread.getName()
+                                                                    .endsWith("abandoned")));
         }
     }
 }

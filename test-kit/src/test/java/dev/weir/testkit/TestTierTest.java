@@ -108,7 +108,9 @@ class TestTierTest {
                         path ->
                                 CONDITION.matcher(SOURCES.get(path)).find()
                                         || ASSUMPTION.matcher(SOURCES.get(path)).find())
-                .as("tests with conditions or assumptions; put them in a shard that has their tools")
+                .as(
+                        "tests with conditions or assumptions; put them in a shard that has their"
+                                + " tools")
                 .isEmpty();
     }
 

@@ -2,6 +2,7 @@
 package dev.weir.testing;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -59,11 +60,11 @@ class ServerLifecycleIT {
     void leavesNothingIfParentIsKilledDuringStart() throws Exception {
         var parent = startParent();
         try {
-            await()
-                    .until(
+            await().until(
                             () ->
                                     serverDirectories().stream()
-                                            .anyMatch(each -> Files.exists(each.resolve("node-1"))));
+                                            .anyMatch(
+                                                    each -> Files.exists(each.resolve("node-1"))));
             killAndAssertNothingIsLeft(parent);
         } finally {
             parent.destroyForcibly();
@@ -136,9 +137,10 @@ class ServerLifecycleIT {
             long killedNs = System.nanoTime();
 
             // An orphan that init has not yet waited for counts as alive, but has no command.
-            await()
-                    .until(
-                            () -> children.stream().allMatch(child -> child.info().command().isEmpty()));
+            await().until(
+                            () ->
+                                    children.stream()
+                                            .allMatch(child -> child.info().command().isEmpty()));
             Latency.reportSince("exit of the server after its parent", killedNs);
             assertThat(temporary()).isEmptyDirectory();
         } finally {

@@ -2,6 +2,7 @@
 package dev.weir.broker.controller;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -268,9 +269,10 @@ class RemoteControllerGatewayTest {
             // This node learns of a new leader from its metadata image.
             setLeader(3);
             gateway.onPossibleLeaderChange();
-            await()
-                    .until(
-                            () -> controller(3).sessions.get() == 1 && controller(2).sessions.get() == 0);
+            await().until(
+                            () ->
+                                    controller(3).sessions.get() == 1
+                                            && controller(2).sessions.get() == 0);
 
             // The leader dies. The stream breaks, and the gateway finds the next leader without
             // being notified.

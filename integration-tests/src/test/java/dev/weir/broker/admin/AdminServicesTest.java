@@ -68,7 +68,9 @@ class AdminServicesTest {
                         new AccessControl(Authorizer.ALLOW_ALL),
                         new ApiLimits(1, 1, 1, 1, 1, 1, MAX_PARTITIONS, 1),
                         new EffectiveConfigs(
-                                BrokerConfig.of(TestNodeSettings.ofSingleNode(directory, UUID.randomUUID()))),
+                                BrokerConfig.of(
+                                        TestNodeSettings.ofSingleNode(
+                                                directory, UUID.randomUUID()))),
                         new OffsetLookupService(null, null, null));
     }
 

@@ -45,8 +45,7 @@ class ConsumeUntilEndTest {
 
     @BeforeAll
     static void startCluster(@TempDir Path directory) {
-        cluster =
-                TestCluster.ofThree(directory, Map.of("log.retention.check.interval.ms", "100"));
+        cluster = TestCluster.ofThree(directory, Map.of("log.retention.check.interval.ms", "100"));
         client = WeirClient.connect("127.0.0.1:" + cluster.node(1).port());
         producer = client.producer(ProducerConfig.DEFAULT);
     }

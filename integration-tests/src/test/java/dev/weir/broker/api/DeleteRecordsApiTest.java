@@ -48,8 +48,7 @@ class DeleteRecordsApiTest {
 
     @BeforeAll
     static void start() {
-        cluster =
-                TestCluster.ofThree(directory, Map.of("log.retention.check.interval.ms", "100"));
+        cluster = TestCluster.ofThree(directory, Map.of("log.retention.check.interval.ms", "100"));
     }
 
     @AfterAll

@@ -3,8 +3,8 @@ package dev.weir.broker.api;
 
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
-
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -94,9 +94,7 @@ public class ExplainApiTest {
                                 .addPartitions(
                                         RecordsToDelete.newBuilder()
                                                 .setTopic(topic)
-                                                .setBefore(
-                                                        StartPosition.newBuilder()
-                                                                .setOffset(1)))
+                                                .setBefore(StartPosition.newBuilder().setOffset(1)))
                                 .build());
 
         assertThat(codes(record(shared.channel(), topic, 0).getFindingsList()))
@@ -108,7 +106,8 @@ public class ExplainApiTest {
     @Test
     void recordRemovedByRetentionNamesConfigAndSource() {
         try (var node =
-                TestCluster.singleNode(directory, Map.of("log.retention.check.interval.ms", "100"))) {
+                TestCluster.singleNode(
+                        directory, Map.of("log.retention.check.interval.ms", "100"))) {
             var client = new TestApiClient(node.channel());
             var topic = TestApiClient.topic("short");
             client.admin()
@@ -123,7 +122,9 @@ public class ExplainApiTest {
                     await("the record is removed")
                             .until(
                                     () -> record(node.channel(), topic, 0).getFindings(0),
-                                    first -> first.getCode() == FindingCode.FINDING_CODE_RECORD_REMOVED);
+                                    first ->
+                                            first.getCode()
+                                                    == FindingCode.FINDING_CODE_RECORD_REMOVED);
 
             assertThat(finding.getConfigsList())
                     .containsExactly(

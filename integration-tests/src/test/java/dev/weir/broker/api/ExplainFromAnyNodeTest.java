@@ -4,8 +4,8 @@ package dev.weir.broker.api;
 import static dev.weir.broker.api.ExplainApiTest.codes;
 import static dev.weir.broker.api.ExplainApiTest.partition;
 import static dev.weir.broker.api.ExplainApiTest.record;
-
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;

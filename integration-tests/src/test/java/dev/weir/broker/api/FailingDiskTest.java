@@ -3,8 +3,8 @@ package dev.weir.broker.api;
 
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
-
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -148,8 +148,7 @@ class FailingDiskTest {
                     .isEqualTo(ErrorReason.SALVAGE_REQUIRED);
             assertThat(client.admin().salvagePartition(salvage).getLostList())
                     .containsExactly(OffsetRange.newBuilder().setEndOffset(1).build());
-            await()
-                    .until(
+            await().until(
                             () ->
                                     catchThrowable(
                                                     () ->
@@ -161,8 +160,7 @@ class FailingDiskTest {
 
     private static void awaitNoLeader(TestApiClient client, TopicRef topic) {
         var describe = DescribeTopicRequest.newBuilder().setTopic(topic).build();
-        await()
-                .until(
+        await().until(
                         () ->
                                 !client.metadata()
                                         .describeTopic(describe)

@@ -36,7 +36,11 @@ class GroupApiErrorsTest {
     @BeforeAll
     static void start() {
         AdminServiceGrpc.newBlockingStub(node.channel())
-                .createTopic(CreateTopicRequest.newBuilder().setName("group-errors").setPartitions(2).build());
+                .createTopic(
+                        CreateTopicRequest.newBuilder()
+                                .setName("group-errors")
+                                .setPartitions(2)
+                                .build());
     }
 
     @Test
@@ -72,7 +76,9 @@ class GroupApiErrorsTest {
 
     @Test
     void secondStreamOfMemberEndsFirst() {
-        var first = new TestGroupMember(node.channel(), TestGroupMember.of("moved", "group-errors").build());
+        var first =
+                new TestGroupMember(
+                        node.channel(), TestGroupMember.of("moved", "group-errors").build());
         var memberId = first.awaitPartitions(2).getMemberId();
 
         var again =
@@ -89,25 +95,32 @@ class GroupApiErrorsTest {
         var stubborn =
                 new TestGroupMember(
                         node.channel(),
-                        TestGroupMember.of("stubborn", "group-errors").setRebalanceTimeoutMs(200).build(),
+                        TestGroupMember.of("stubborn", "group-errors")
+                                .setRebalanceTimeoutMs(200)
+                                .build(),
                         false);
         var memberId = stubborn.awaitPartitions(2).getMemberId();
 
         var other =
-                new TestGroupMember(node.channel(), TestGroupMember.of("stubborn", "group-errors").build());
+                new TestGroupMember(
+                        node.channel(), TestGroupMember.of("stubborn", "group-errors").build());
 
         assertThat(stubborn.awaitError()).isEqualTo(ErrorReason.REBALANCE_TIMED_OUT);
         other.awaitPartitions(2);
         var late =
                 new TestGroupMember(
                         node.channel(),
-                        TestGroupMember.of("stubborn", "group-errors").setMemberId(memberId).build());
+                        TestGroupMember.of("stubborn", "group-errors")
+                                .setMemberId(memberId)
+                                .build());
         assertThat(late.awaitError()).isEqualTo(ErrorReason.UNKNOWN_MEMBER);
     }
 
     @Test
     void rejectsCommitForUnassignedPartition() {
-        var member = new TestGroupMember(node.channel(), TestGroupMember.of("fenced", "group-errors").build());
+        var member =
+                new TestGroupMember(
+                        node.channel(), TestGroupMember.of("fenced", "group-errors").build());
         var assignment = member.awaitPartitions(2);
         var missing = AssignedPartition.newBuilder(assignment.getPartitions(0)).setPartition(7);
 

@@ -2,6 +2,7 @@
 package dev.weir.broker.api;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestCluster;
@@ -37,8 +38,7 @@ class MaxCompactionLagTest {
 
     @BeforeAll
     static void start() {
-        cluster =
-                TestCluster.ofThree(directory, Map.of("log.retention.check.interval.ms", "100"));
+        cluster = TestCluster.ofThree(directory, Map.of("log.retention.check.interval.ms", "100"));
         client = WeirClient.connect("127.0.0.1:" + cluster.node(1).port());
     }
 

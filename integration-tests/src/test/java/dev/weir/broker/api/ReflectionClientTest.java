@@ -43,8 +43,7 @@ class ReflectionClientTest {
     void appendsAndReadsUsingOnlyReflectionAndJson() throws Exception {
         var client = new ReflectionClient(node.channel());
         var value =
-                Base64.getEncoder()
-                        .encodeToString("h\u00e9llo".getBytes(StandardCharsets.UTF_8));
+                Base64.getEncoder().encodeToString("h\u00e9llo".getBytes(StandardCharsets.UTF_8));
 
         assertThat(client.services())
                 .contains(
@@ -53,8 +52,7 @@ class ReflectionClientTest {
                         "weir.v1.MetadataService",
                         "weir.v1.AdminService",
                         "grpc.health.v1.Health");
-        client.call(
-                "weir.v1.AdminService", "CreateTopic", "{name: 'greetings', partitions: 1}");
+        client.call("weir.v1.AdminService", "CreateTopic", "{name: 'greetings', partitions: 1}");
         var appended =
                 client.call(
                         "weir.v1.ProduceService",

@@ -2,6 +2,7 @@
 package dev.weir.broker.api;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.AppendRequest;
@@ -44,7 +45,9 @@ class ReplicatedTopicTest {
                         .until(() -> metric(cluster, each, "weir_replication_open_links") == 4);
                 await("all replicated batches are written")
                         .until(
-                                () -> metric(cluster, each, "weir_replication_budget_used_bytes") == 0);
+                                () ->
+                                        metric(cluster, each, "weir_replication_budget_used_bytes")
+                                                == 0);
                 assertThat(metric(cluster, node, "weir_replication_sent_bytes_total")).isPositive();
                 assertThat(metric(cluster, node, "weir_replication_received_bytes_total"))
                         .isPositive();
@@ -62,7 +65,8 @@ class ReplicatedTopicTest {
                                                         p ->
                                                                 p.getLeader() == stopped
                                                                         || p.getIsrList()
-                                                                                .contains(stopped)));
+                                                                                .contains(
+                                                                                        stopped)));
                 produce(cluster, other, round);
                 assertReadable(cluster, other, round + 1);
                 cluster.start(stopped);

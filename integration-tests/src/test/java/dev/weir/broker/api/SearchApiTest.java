@@ -111,7 +111,11 @@ class SearchApiTest {
 
     @Test
     void stopsAtRecordsOlderThanSince() {
-        assertThat(all(search("search-orders", "").setSinceMs(1_000_000L + 4_900).setMaxRecords(1_000)))
+        assertThat(
+                        all(
+                                search("search-orders", "")
+                                        .setSinceMs(1_000_000L + 4_900)
+                                        .setMaxRecords(1_000)))
                 .hasSize(100);
     }
 

@@ -3,8 +3,8 @@ package dev.weir.broker.api;
 
 import static dev.weir.broker.api.TestApiClient.batch;
 import static dev.weir.broker.api.TestApiClient.rejection;
-
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -111,7 +111,8 @@ class TopicRetentionApiTest {
             }
 
             var remaining =
-                    await("compaction").until(() -> all(client, topic), all -> all.size() <= 60 / 2);
+                    await("compaction")
+                            .until(() -> all(client, topic), all -> all.size() <= 60 / 2);
 
             assertThat(
                             remaining.stream()

@@ -2,8 +2,8 @@
 package dev.weir.broker.api;
 
 import static dev.weir.broker.api.TestApiClient.rejection;
-
 import static dev.weir.testkit.Await.repeatUntil;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;

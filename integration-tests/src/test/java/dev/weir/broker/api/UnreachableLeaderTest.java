@@ -152,7 +152,8 @@ class UnreachableLeaderTest {
                 new OffsetLookupService(resolver, router, peers),
                 peers,
                 new EffectiveConfigs(
-                        BrokerConfig.of(TestNodeSettings.ofSingleNode(directory, UUID.randomUUID()))),
+                        BrokerConfig.of(
+                                TestNodeSettings.ofSingleNode(directory, UUID.randomUUID()))),
                 ForkJoinPool.commonPool(),
                 () -> FlushActivity.NONE,
                 () -> "");

@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.DescribeQuorumRequest;
@@ -103,8 +104,7 @@ class DescribeQuorumTest {
     void withoutALeaderKafkaGetsATimeoutAndGrpcTheLocalView() {
         cluster.stop(log(OBSERVER).leaderId());
 
-        await()
-                .untilAsserted(
+        await().untilAsserted(
                         () ->
                                 assertThat(kafka(OBSERVER).errorCode())
                                         .isEqualTo(Errors.REQUEST_TIMED_OUT.code()));

@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
@@ -167,7 +168,12 @@ class FetchSessionTest {
         // Partition 1 may report its new records slightly later. It must then be served next.
         await("partition 1 is served")
                 .until(
-                        () -> partitions(send(request(epoch++).setSessionId(session).setMaxBytes(1))),
+                        () ->
+                                partitions(
+                                        send(
+                                                request(epoch++)
+                                                        .setSessionId(session)
+                                                        .setMaxBytes(1))),
                         served -> served.stream().anyMatch(data -> data.partitionIndex() == 1));
     }
 

@@ -23,7 +23,6 @@ import java.util.function.UnaryOperator;
 /// fails on responses that both older and newer clients accept.
 class KafkaClientVersionsTest {
 
-
     @SharedCluster private static TestNode node;
 
     @ParameterizedTest

@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.repeatUntil;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -53,7 +54,6 @@ class KafkaGroupsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int PARTITIONS = 4;
-
 
     @SharedCluster private static TestCluster cluster;
     private static WeirClient client;

@@ -40,7 +40,6 @@ class KafkaOffsetsTest {
     private static final TopicPartition EMPTY = new TopicPartition("offsets-empty", 0);
     private static final long START_MS = System.currentTimeMillis() - 3_600_000;
 
-
     @SharedCluster private static TestNode node;
     private static Map<String, Object> config;
     private static int epoch;

@@ -48,7 +48,6 @@ import java.util.stream.Stream;
 /// expected values are those of Apache Kafka 4.3.1.
 class KafkaRecordBoundariesTest {
 
-
     @SharedCluster private static TestNode node;
 
     private RawKafkaClient client;

@@ -49,7 +49,6 @@ class KafkaRecordSemanticsTest {
     private static final byte[] BYTES = new byte[100];
     private static final AtomicInteger TOPICS = new AtomicInteger();
 
-
     @SharedCluster private static TestNode node;
     private static WeirClient weir;
     private static RawKafkaClient client;

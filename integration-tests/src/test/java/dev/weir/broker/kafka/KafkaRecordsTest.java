@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
@@ -83,7 +84,10 @@ class KafkaRecordsTest {
             var node = cluster.node(id);
             await("node " + id + " releases its memory")
                     .atMost(TIMEOUT)
-                    .until(() -> node.scrapeMetrics().contains("weir_produce_budget_used_bytes 0.0"));
+                    .until(
+                            () ->
+                                    node.scrapeMetrics()
+                                            .contains("weir_produce_budget_used_bytes 0.0"));
         }
     }
 

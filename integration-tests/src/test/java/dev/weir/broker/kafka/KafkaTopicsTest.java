@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -291,7 +292,9 @@ class KafkaTopicsTest {
         // A node creates a replica's files asynchronously, after it receives the topic's metadata.
         var only =
                 await("the replica's files")
-                        .until(() -> onlyDirectory(2), it -> it.replicaInfos().containsKey(replica));
+                        .until(
+                                () -> onlyDirectory(2),
+                                it -> it.replicaInfos().containsKey(replica));
 
         assertThat(only.error()).isNull();
         assertThat(only.totalBytes()).isPresent();

@@ -46,9 +46,7 @@ class LogAppendTimeTest {
 
     @BeforeAll
     static void start() {
-        cluster =
-                TestCluster.ofThree(
-                        directory, Map.of("message.timestamp.type", "LogAppendTime"));
+        cluster = TestCluster.ofThree(directory, Map.of("message.timestamp.type", "LogAppendTime"));
         bootstrap = "127.0.0.1:" + cluster.node(1).port();
         client = WeirClient.connect(bootstrap);
     }

@@ -45,13 +45,10 @@ class ProducerIdAuthorizationTest {
             var request = InitProducerRequest.getDefaultInstance();
 
             assertThat(initProducerId(kafka)).isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED);
-            assertThat(
-                            TestApiClient.rejection(() -> grpc.produce().initProducer(request))
-                                    .reason())
+            assertThat(TestApiClient.rejection(() -> grpc.produce().initProducer(request)).reason())
                     .isEqualTo(ErrorReason.ACL_DENIED);
 
-            for (var resource :
-                    List.of(new Resource.Topic("payments"), new Resource.Cluster())) {
+            for (var resource : List.of(new Resource.Topic("payments"), new Resource.Cluster())) {
                 writable.clear();
                 writable.add(resource);
 

@@ -170,10 +170,7 @@ class PeerTlsTest {
                                 .check(address)
                                 .orElseThrow())
                 .contains("this node's ca.crt");
-        assertThat(
-                        security(secondNode)
-                                .probe()
-                                .check(new Endpoint("127.0.0.1", FreePorts.next())))
+        assertThat(security(secondNode).probe().check(new Endpoint("127.0.0.1", FreePorts.next())))
                 .isEmpty();
     }
 
@@ -222,7 +219,8 @@ class PeerTlsTest {
                         .startsWith("it does not accept TLS");
             }
         }
-        var settings = TestNodeSettings.ofSingleNode(newDirectory(), node.node.config().clusterId());
+        var settings =
+                TestNodeSettings.ofSingleNode(newDirectory(), node.node.config().clusterId());
         settings.remove("quorum.voters");
         settings.putAll(
                 Map.of("node.id", "2", "cluster.bootstrap", address(Listener.INTERNAL).toString()));

@@ -3,8 +3,6 @@ package dev.weir.broker.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.awaitility.core.ConditionTimeoutException;
-
 import dev.weir.broker.TestCertificates;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
@@ -13,6 +11,8 @@ import dev.weir.broker.metrics.RefusalCause;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.Await;
+
+import org.awaitility.core.ConditionTimeoutException;
 
 import java.nio.file.Path;
 import java.time.Duration;

@@ -5,6 +5,7 @@ import static dev.weir.log.recovery.RecoveryFixture.BATCH_BYTES;
 import static dev.weir.log.recovery.RecoveryFixture.DIRECTORY;
 import static dev.weir.log.recovery.RecoveryFixture.batch;
 import static dev.weir.log.recovery.RecoveryFixture.batches;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;

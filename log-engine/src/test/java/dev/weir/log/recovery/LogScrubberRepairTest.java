@@ -5,6 +5,7 @@ import static dev.weir.log.LogFixture.PARTITION;
 import static dev.weir.log.recovery.RecoveryFixture.DIRECTORY;
 import static dev.weir.log.recovery.RecoveryMode.KEEP_ALL;
 import static dev.weir.record.RecordBatchFormat.CRC_POSITION;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.LogConfig;

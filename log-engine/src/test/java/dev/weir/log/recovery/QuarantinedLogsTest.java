@@ -3,6 +3,7 @@ package dev.weir.log.recovery;
 
 import static dev.weir.log.LogFixture.PARTITION;
 import static dev.weir.log.recovery.RecoveryFixture.DIRECTORY;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;

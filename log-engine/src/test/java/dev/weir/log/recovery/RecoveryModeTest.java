@@ -8,6 +8,7 @@ import static dev.weir.log.recovery.RecoveryFixture.rules;
 import static dev.weir.log.recovery.RecoveryMode.DROP_UNVERIFIED;
 import static dev.weir.log.recovery.RecoveryMode.KEEP_ALL;
 import static dev.weir.log.recovery.RecoveryMode.KEEP_VALID_PREFIX;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -11,6 +11,7 @@ import static dev.weir.record.RecordBatchFormat.HEADER_BYTES;
 import static dev.weir.record.RecordBatchFormat.LAST_OFFSET_DELTA_POSITION;
 import static dev.weir.record.RecordBatchFormat.MAGIC_POSITION;
 import static dev.weir.record.RecordBatchFormat.RECORD_COUNT_POSITION;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

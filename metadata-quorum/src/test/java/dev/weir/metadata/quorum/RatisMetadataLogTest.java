@@ -2,6 +2,7 @@
 package dev.weir.metadata.quorum;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -148,7 +149,10 @@ class RatisMetadataLogTest {
                 .until(
                         () ->
                                 Thread.getAllStackTraces().keySet().stream()
-                                        .noneMatch(one -> one.getName().startsWith("JvmPauseMonitor")));
+                                        .noneMatch(
+                                                one ->
+                                                        one.getName()
+                                                                .startsWith("JvmPauseMonitor")));
     }
 
     @Test

@@ -2,6 +2,7 @@
 package dev.weir.metadata.quorum;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.quorum.peer.VoterIntegrityFile;
@@ -251,7 +252,8 @@ class StaleVoterTest {
                     .until(
                             () ->
                                     other == nodeId
-                                            || Optional.ofNullable(file.read().peerStarts().get(name))
+                                            || Optional.ofNullable(
+                                                            file.read().peerStarts().get(name))
                                                     .filter(start -> !known.contains(start))
                                                     .isPresent());
         }

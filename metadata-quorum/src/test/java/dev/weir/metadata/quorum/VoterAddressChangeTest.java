@@ -2,6 +2,7 @@
 package dev.weir.metadata.quorum;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.testkit.FreePorts;
@@ -134,7 +135,9 @@ class VoterAddressChangeTest {
                                                 voter ->
                                                         voter.address()
                                                                 .equals(
-                                                                        cluster.voter(voter.nodeId())
+                                                                        cluster.voter(
+                                                                                        voter
+                                                                                                .nodeId())
                                                                                 .endpoint()
                                                                                 .toString())));
     }

@@ -2,6 +2,7 @@
 package dev.weir.metadata.quorum;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.common.Endpoint;
@@ -176,7 +177,8 @@ class VoterChangeTest {
                 .until(
                         () -> {
                             outcome.set(leader.submit(removal));
-                            return !(outcome.get() instanceof CommandOutcome.Rejected(var rejection, _)
+                            return !(outcome.get()
+                                            instanceof CommandOutcome.Rejected(var rejection, _)
                                     && rejection.code() == Code.QUORUM_AT_RISK);
                         });
         assertThat(outcome.get()).isInstanceOf(CommandOutcome.NotController.class);
@@ -251,8 +253,7 @@ class VoterChangeTest {
     void rejectsUnreachableVoterAndDuplicateAddress() {
         cluster.startAll(3);
         var unreachable =
-                new QuorumVoter(
-                        4, UUID.randomUUID(), new Endpoint("127.0.0.1", FreePorts.next()));
+                new QuorumVoter(4, UUID.randomUUID(), new Endpoint("127.0.0.1", FreePorts.next()));
         var atAnothersAddress = new QuorumVoter(4, UUID.randomUUID(), cluster.voter(2).endpoint());
 
         assertThat(rejectionCode(new AddVoter(unreachable))).isEqualTo(Code.VOTER_NOT_READY);

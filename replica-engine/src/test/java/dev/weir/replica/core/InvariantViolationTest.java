@@ -6,6 +6,7 @@ import static dev.weir.replica.core.ReplicaHarness.OTHER;
 import static dev.weir.replica.core.ReplicaHarness.assignment;
 import static dev.weir.replica.core.ReplicaHarness.leading;
 import static dev.weir.replica.core.ReplicaHarness.plain;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 

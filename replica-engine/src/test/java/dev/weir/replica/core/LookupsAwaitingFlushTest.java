@@ -7,6 +7,7 @@ import static dev.weir.replica.core.ReplicaHarness.assignment;
 import static dev.weir.replica.core.ReplicaHarness.config;
 import static dev.weir.replica.core.ReplicaHarness.leading;
 import static dev.weir.replica.core.ReplicaHarness.plain;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;

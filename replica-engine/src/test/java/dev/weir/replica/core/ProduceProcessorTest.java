@@ -5,6 +5,7 @@ import static dev.weir.replica.core.ReplicaHarness.WALL_MS;
 import static dev.weir.replica.core.ReplicaHarness.alone;
 import static dev.weir.replica.core.ReplicaHarness.plain;
 import static dev.weir.replica.core.ReplicaHarness.sequenced;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;

@@ -8,6 +8,7 @@ import static dev.weir.replica.core.ReplicaHarness.config;
 import static dev.weir.replica.core.ReplicaHarness.directory;
 import static dev.weir.replica.core.ReplicaHarness.incarnation;
 import static dev.weir.replica.core.ReplicaHarness.session;
+
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 

@@ -3,6 +3,7 @@ package dev.weir.replica.core;
 
 import static dev.weir.replica.core.ReplicaHarness.NODE;
 import static dev.weir.replica.core.ReplicaHarness.OTHER;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;

@@ -2,6 +2,7 @@
 package dev.weir.replica.core;
 
 import static dev.weir.replica.core.ReplicaHarness.assignment;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;

@@ -27,8 +27,8 @@ class TransactionParticipantTest {
     private static final TransactionMessage.Grant GRANT =
             new TransactionMessage.Grant(ID, TIMEOUT_MS, OptionalLong.empty());
 
-    /// The calls that store or reject something, such as `write a` and `commit 4`. An end names
-    /// the producer's next epoch.
+    /// The calls that store or reject something, such as `write a` and `commit 4`. An end names the
+    /// producer's next epoch.
     private final List<String> calls = new ArrayList<>();
 
     private final List<TransactionMessage.Query> queries = new ArrayList<>();
@@ -239,8 +239,7 @@ class TransactionParticipantTest {
 
         assertThat(queries)
                 .extracting(query -> query.openMs() + " " + query.requestsAbort())
-                .containsExactly(
-                        "200 false", "1200 false", "2200 false", "3000 true", "3100 true");
+                .containsExactly("200 false", "1200 false", "2200 false", "3000 true", "3100 true");
     }
 
     @Test

@@ -8,6 +8,7 @@ import static dev.weir.replica.core.ReplicaHarness.directory;
 import static dev.weir.replica.core.ReplicaHarness.incarnation;
 import static dev.weir.replica.core.ReplicaHarness.plain;
 import static dev.weir.replica.core.ReplicaHarness.session;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.IsrMember;

@@ -2,6 +2,7 @@
 package dev.weir.replica.storage;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -146,9 +147,10 @@ class DataDirectoryTest {
     /// Reads all committed values from `offset`. First waits for the partition's published state,
     /// which reflects a metadata image only after the next mailbox turn.
     private static List<String> read(Partition partition, long offset) {
-        await()
-                .until(
-                        () -> partition.status().leading() || partition.status().offlineReason().isPresent());
+        await().until(
+                        () ->
+                                partition.status().leading()
+                                        || partition.status().offlineReason().isPresent());
         var values = new ArrayList<String>();
         var next = offset;
         while (next < partition.status().highWatermark()) {
@@ -410,12 +412,14 @@ class DataDirectoryTest {
             assertThat(directory.partitions().find(id(1))).isPresent();
             assertThat(produce(removed, "late")).isInstanceOf(ProduceOutcome.Closed.class);
             await().until(() -> !disk.exists(path().resolve(id(0).directoryName())));
-            await()
-                    .until(
+            await().until(
                             () ->
                                     disk.list(path()).stream()
                                             .map(Path::toString)
-                                            .noneMatch(name -> name.endsWith(SegmentFileNames.DELETED)));
+                                            .noneMatch(
+                                                    name ->
+                                                            name.endsWith(
+                                                                    SegmentFileNames.DELETED)));
         }
     }
 

@@ -2,8 +2,8 @@
 package dev.weir.replica.storage;
 
 import static dev.weir.replica.core.PartitionAssignment.NO_LEADER;
-
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
@@ -144,9 +144,10 @@ class InitialCopyRecoveryTest {
         }
         push(3, leaderEpoch, 3, "c", "last");
         apply(leaderEpoch + 1, 1, 1);
-        await()
-                .until(
-                        () -> partition().status().leading() && partition().status().highWatermark() == 4);
+        await().until(
+                        () ->
+                                partition().status().leading()
+                                        && partition().status().highWatermark() == 4);
         var result = new CompletableFuture<FetchOutcome>();
         partition()
                 .fetch(
@@ -211,9 +212,10 @@ class InitialCopyRecoveryTest {
     }
 
     private ReplicaMessage.OpenSession awaitSession(int leaderEpoch) {
-        await()
-                .until(
-                        () -> links.session.isDone() && links.session.join().leaderEpoch() == leaderEpoch);
+        await().until(
+                        () ->
+                                links.session.isDone()
+                                        && links.session.join().leaderEpoch() == leaderEpoch);
         return links.session.join();
     }
 
@@ -229,8 +231,7 @@ class InitialCopyRecoveryTest {
                     new ReplicaMessage.Push(
                             open.session(), leaderEpoch, end, new Batch(batch.duplicate()), 4, 0);
             partition().receive(leaderId, open.lane(), push);
-            await()
-                    .until(
+            await().until(
                             () ->
                                     partition().status().logEndOffset() > offset
                                             || !open.equals(links.session.join()));
