@@ -72,8 +72,8 @@
     <!-- -Dweir.werror=-XDnone lists every warning instead of stopping at the first. -->
     <weir.werror>-Werror</weir.werror>
     <!-- JVM options for tests. Tests are too short for the optimizing JIT to pay off; without it, they use a third of
-         the CPU time. -->
-    <weir.jvm>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</weir.jvm>
+         the CPU time. The last option makes JUnit fail for a test that it cannot run, such as a private method. -->
+    <weir.jvm>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djunit.platform.discovery.issue.severity.critical=WARNING</weir.jvm>
     <!-- Set by ./mvnw. -->
     <weir.commit>unknown</weir.commit>
     <!-- Allows -am with -Dtest, although the upstream modules have no matching test. -->

@@ -35,12 +35,12 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- The simulator is CPU-bound, and runs four times faster with the optimizing JIT that other tests disable.
-               It runs beside tests with real timeouts, so its threads have the lowest priority. The JVM would warn that
+               It runs beside tests with real timeouts, so its threads have a lower priority. The JVM would warn that
                raising a priority needs root. -->
           <argLine>
             @{argLine} ${weir.jvm} -XX:TieredStopAtLevel=4
-            -XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=19 -XX:CompilerThreadPriority=19
-            -XX:VMThreadPriority=19 -XX:-PrintWarnings
+            -XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=5 -XX:CompilerThreadPriority=5
+            -XX:VMThreadPriority=5 -XX:-PrintWarnings
           </argLine>
         </configuration>
       </plugin>

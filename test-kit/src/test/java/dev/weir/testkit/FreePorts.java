@@ -20,8 +20,10 @@ public final class FreePorts {
     /// (32,768 and above) choose at random.
     private static final int MIN_PORT = 10_000;
 
-    private static final int BLOCKS = 100;
-    private static final int BLOCK_SIZE = 100;
+    private static final int BLOCKS = 20;
+
+    /// Large enough for the 404 consecutive ports of `weir dev`.
+    private static final int BLOCK_SIZE = 500;
 
     /// Keeps the sockets reachable, because the garbage collector would close them.
     private static final List<ServerSocket> LEASES = new ArrayList<>();

@@ -17,7 +17,7 @@ class FreePortsTest {
     @Test
     void rangesDoNotOverlapAndTheirBlocksStayLeased() {
         var ports = new ArrayList<Integer>();
-        for (int i = 0; i < 50; i++) {
+        for (int i = 0; i < 150; i++) {
             int first = FreePorts.consecutive(5);
             for (int port = first; port < first + 5; port++) {
                 ports.add(port);
@@ -26,7 +26,7 @@ class FreePortsTest {
 
         assertThat(ports).doesNotHaveDuplicates().allMatch(port -> port > 10_000 && port < 20_000);
         for (int port : ports) {
-            int leasePort = port - port % 100;
+            int leasePort = port - port % 500;
             assertThatThrownBy(
                             () ->
                                     new ServerSocket(leasePort, 1, InetAddress.getLoopbackAddress())

@@ -37,6 +37,14 @@ class TestTierTest {
     private static final Pattern ASSUMPTION =
             Pattern.compile("^import .*\\.Assumptions\\b", Pattern.MULTILINE);
 
+    private static final Pattern TEXT_BLOCK = Pattern.compile("\"{3}.*?\"{3}", Pattern.DOTALL);
+
+    /// Matches the body of a static member class, by the formatter's indentation.
+    private static final Pattern STATIC_CLASS =
+            Pattern.compile(
+                    "^ {4}[a-z ]*static [a-z ]*class [^{]*\\{\\n(.*?)^ {4}}",
+                    Pattern.MULTILINE | Pattern.DOTALL);
+
     /// The source of each file that contains tests, by its path from the root.
     private static final Map<String, String> SOURCES = new TreeMap<>();
 
@@ -53,7 +61,7 @@ class TestTierTest {
             }
             try (var files = Files.walk(sources)) {
                 for (var file : files.filter(TestTierTest::mayBeTest).toList()) {
-                    var text = Files.readString(file);
+                    var text = TEXT_BLOCK.matcher(Files.readString(file)).replaceAll("");
                     if (TEST.matcher(text).find()) {
                         SOURCES.put(ROOT.relativize(file).toString(), text);
                     }
@@ -74,6 +82,17 @@ class TestTierTest {
         assertThat(SOURCES.keySet())
                 .filteredOn(path -> !path.matches(".*/src/test/java/.*(Test|IT)\\.java"))
                 .as("test classes that are not in src/test/java, or not named *Test or *IT")
+                .isEmpty();
+    }
+
+    @Test
+    void noTestIsInAStaticMemberClass() {
+        assertThat(SOURCES.keySet())
+                .filteredOn(
+                        path ->
+                                matches(STATIC_CLASS, SOURCES.get(path)).stream()
+                                        .anyMatch(body -> TEST.matcher(body).find()))
+                .as("tests in static member classes, which Maven does not search; use @Nested")
                 .isEmpty();
     }
 
