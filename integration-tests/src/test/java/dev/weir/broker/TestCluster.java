@@ -156,7 +156,11 @@ public final class TestCluster implements AutoCloseable {
                 cluster.startAll();
                 return cluster;
             } catch (RuntimeException e) {
-                cluster.stopAll();
+                try {
+                    cluster.close();
+                } catch (RuntimeException | AssertionError closing) {
+                    e.addSuppressed(closing);
+                }
                 throw e;
             }
         }

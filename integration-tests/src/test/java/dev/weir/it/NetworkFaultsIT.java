@@ -96,7 +96,7 @@ class NetworkFaultsIT {
     void producerAbandonsUnreachableLeader() {
         var topic = cluster.createTopicLedBy(client, "unreached", false);
         var leader = cluster.leader(client, topic, 0);
-        try (var load = VerifiableWorkload.start(topic, 1, cluster.connection())) {
+        try (var load = VerifiableWorkload.start(topic, 1, connectionWithLongTimeouts())) {
             load.awaitMore(300);
             for (var i = 0; i < 3; i++) {
                 load.takeLongestGapMs();
@@ -126,7 +126,7 @@ class NetworkFaultsIT {
                 ConnectionConfig.of(cluster.node(leader == 1 ? 2 : 1).address())
                         .withRouting(LeaderRouting.VIA_BOOTSTRAP);
         try (var load = VerifiableWorkload.start(topic, 1, viaOtherNode);
-                var nodeClient = WeirClient.connect(cluster.connection());
+                var nodeClient = WeirClient.connect(connectionWithLongTimeouts());
                 var reader = nodeClient.reader(ReaderConfig.DEFAULT)) {
             reader.assign(new TopicPartition(topic, 0), StartPosition.LATEST);
             longestPauseMs(reader, 300);
@@ -144,6 +144,14 @@ class NetworkFaultsIT {
             }
             load.stopAndVerify();
         }
+    }
+
+    /// These timeouts exceed the tests' deadlines, so a client passes only if it detects the
+    /// unreachable node without them.
+    private ConnectionConfig connectionWithLongTimeouts() {
+        return cluster.connection()
+                .withKeepAlive(Duration.ofMinutes(10))
+                .withRequestTimeout(Duration.ofSeconds(90));
     }
 
     /// Reads at least `records` records and returns the longest time that a poll took, in

@@ -43,6 +43,9 @@ import java.util.concurrent.locks.LockSupport;
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 class SlowMachineIT {
 
+    /// A cluster that acknowledges nothing for this long is stalled, not slow.
+    private static final Duration STALL = Duration.ofSeconds(30);
+
     private static final Duration DURATION = Duration.ofSeconds(Long.getLong("slow.seconds", 60));
     private static final int BUSY_LOOPS = Integer.getInteger("slow.loops", 12);
     private static final List<String> ON_TWO_CORES = List.of("taskset", "-c", "0,1");
@@ -83,14 +86,15 @@ class SlowMachineIT {
             try (var client = WeirClient.connect(connection)) {
                 client.admin().createTopic(new NewTopic(TOPIC, PARTITIONS, 3, Map.of()), false);
                 try (var load = VerifiableWorkload.start(TOPIC, PARTITIONS, connection)) {
-                    long elections =
+                    var result =
                             measure(
                                     BUSY_LOOPS + " busy loops",
                                     client,
                                     load,
                                     () -> run(load, DURATION));
 
-                    assertThat(elections).isLessThanOrEqualTo(3);
+                    assertThat(result.elections).isLessThanOrEqualTo(3);
+                    assertThat(result.longestGap).isLessThan(STALL);
                     load.stopAndVerify();
                 }
             }
@@ -108,7 +112,7 @@ class SlowMachineIT {
     void clusterKeepsItsControllerWhileAllDisksAreSlow() {
         withLoad(
                 (disks, cluster, client, load) -> {
-                    long elections =
+                    var result =
                             measure(
                                     "all disks slow",
                                     client,
@@ -122,7 +126,8 @@ class SlowMachineIT {
                                         run(load, DURATION);
                                     });
 
-                    assertThat(elections).isZero();
+                    assertThat(result.elections).isZero();
+                    assertThat(result.longestGap).isLessThan(STALL);
                     assertThat(ProcessCluster.partitions(client, TOPIC))
                             .allMatch(partition -> partition.isr().size() == 3);
                     // A node that has not served a producer yet needs a metadata commit for its
@@ -144,7 +149,7 @@ class SlowMachineIT {
                     run(load, Duration.ofSeconds(15));
                     int first = cluster.controller(client);
 
-                    long elections =
+                    var result =
                             measure(
                                     "controller killed, all disks slow",
                                     client,
@@ -156,7 +161,7 @@ class SlowMachineIT {
                                                 .until(() -> leadsNothing(client, first));
                                     });
 
-                    assertThat(elections).isBetween(1L, 4L);
+                    assertThat(result.elections).isBetween(1L, 4L);
                 });
     }
 
@@ -188,7 +193,7 @@ class SlowMachineIT {
                 (_, cluster, client, load) -> {
                     var before = partitionEpochs(client);
 
-                    long elections =
+                    var result =
                             measure(
                                     "all nodes paused",
                                     client,
@@ -200,7 +205,7 @@ class SlowMachineIT {
                                         run(load, Duration.ofSeconds(10));
                                     });
 
-                    assertThat(elections).isZero();
+                    assertThat(result.elections).isZero();
                     assertThat(partitionEpochs(client)).isEqualTo(before);
                 });
     }
@@ -212,6 +217,9 @@ class SlowMachineIT {
                 WeirClient client,
                 VerifiableWorkload load);
     }
+
+    /// @param longestGap the longest time without any acknowledgement
+    private record Result(Duration longestGap, long elections) {}
 
     /// Runs a scenario under load, and then checks that no record was lost and no client saw an
     /// error.
@@ -229,8 +237,8 @@ class SlowMachineIT {
         }
     }
 
-    /// Runs `fault`, reports the write gaps, and returns the number of controller elections.
-    private static long measure(
+    /// Runs `fault`, and reports the write gaps and the number of controller elections.
+    private static Result measure(
             String name, WeirClient client, VerifiableWorkload load, Runnable fault) {
         long term = client.admin().describeQuorum().term();
         long acknowledged = load.acknowledged();
@@ -239,7 +247,8 @@ class SlowMachineIT {
         fault.run();
         // A gap is recorded when it ends.
         load.awaitMore(PARTITIONS);
-        Latency.report("longest write gap, " + name, Duration.ofMillis(load.takeLongestGapMs()));
+        var longestGap = Duration.ofMillis(load.takeLongestGapMs());
+        Latency.report("longest write gap, " + name, longestGap);
         Latency.report(
                 "longest write gap of one partition, " + name,
                 Duration.ofMillis(load.takeLongestPartitionGapMs()));
@@ -247,7 +256,7 @@ class SlowMachineIT {
         System.out.printf(
                 "%s: %d elections after term %d, %d records%n",
                 name, elections, term, load.acknowledged() - acknowledged);
-        return elections;
+        return new Result(longestGap, elections);
     }
 
     private static List<Integer> partitionEpochs(WeirClient client) {

@@ -124,11 +124,11 @@ final class ReplicaInvariants {
                     ReplicaEffect.StartPush _,
                     ReplicaEffect.ProposeIsr _,
                     ReplicaEffect.ConfirmFsync _ ->
-                    check(isLeading, "a replica acts as the leader of another's epoch", epoch);
+                    check(isLeading, "a follower acts as the leader in epoch", epoch);
             case ReplicaEffect.AppendReplicated _,
                     ReplicaEffect.TruncateTo _,
                     ReplicaEffect.ResetTo _ ->
-                    check(!isLeading, "the leader acts as a follower in its epoch", epoch);
+                    check(!isLeading, "the leader acts as a follower in epoch", epoch);
             default -> {
                 // The other effects are valid in any state.
             }
