@@ -25,6 +25,7 @@ import io.grpc.Deadline;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 
 import java.time.Duration;
@@ -149,21 +150,30 @@ final class WorkloadHealthMonitor implements AutoCloseable {
             }
         }
 
+        /// A healthy cluster aborts a write that is in flight during a change of leader, because
+        /// the write is not idempotent. Like any client, the probe then writes again, but it has
+        /// only one deadline for all attempts.
         @Override
         public Optional<String> probe(Outage outage) {
-            try {
-                return switch (outage.operation()) {
-                    case WRITE -> write(outage.partition());
-                    case READ -> read(outage.partition());
-                };
-            } catch (StatusRuntimeException e) {
-                return Optional.of(e.getMessage());
+            var deadline = deadline();
+            while (true) {
+                try {
+                    return switch (outage.operation()) {
+                        case WRITE -> write(outage.partition(), deadline);
+                        case READ -> read(outage.partition());
+                    };
+                } catch (StatusRuntimeException e) {
+                    if (e.getStatus().getCode() != Status.Code.ABORTED || deadline.isExpired()) {
+                        return Optional.of(e.getMessage());
+                    }
+                    System.out.println(LocalTime.now() + " retrying a probe: " + e.getMessage());
+                }
             }
         }
 
         /// Writes one record. Each probe has its own producer id, because a probe that timed out
         /// may be stored after a later one.
-        private Optional<String> write(int partition) {
+        private Optional<String> write(int partition, Deadline deadline) {
             var pending = recorder.send(partition, new RecordId(recorder.newClientId(), 0));
             var record = NewRecord.newBuilder().setValue(ByteString.copyFrom(pending.value()));
             var request =
@@ -174,7 +184,7 @@ final class WorkloadHealthMonitor implements AutoCloseable {
                             .build();
             var response =
                     ProduceServiceGrpc.newBlockingStub(channel)
-                            .withDeadline(deadline())
+                            .withDeadline(deadline)
                             .append(request);
             pending.acknowledge(response.getPositions(0).getOffset());
             return Optional.empty();
