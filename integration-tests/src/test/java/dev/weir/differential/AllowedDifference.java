@@ -40,6 +40,13 @@ enum AllowedDifference {
                             && d.kafkaParent().path("error_code").asInt()
                                     == Errors.INVALID_TXN_STATE.code()
                             && d.weirParent().path("error_code").asInt() == 0),
+    /// A marker has 78 bytes, and the generated transactions have no records.
+    UNUSED_PARTITION_MARKER(
+            d ->
+                    d.is(ApiKeys.DESCRIBE_LOG_DIRS)
+                            && d.location().matches(".*-transactions].*\\.partition_size")
+                            && d.kafka().asLong() == 78
+                            && d.weir().asLong(-1) == 0),
     EMPTY_TRANSACTIONAL_ID(
             d ->
                     d.is(ApiKeys.FIND_COORDINATOR)
