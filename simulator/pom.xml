@@ -13,6 +13,8 @@
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <!-- With a higher value, the default build would hardly progress on a busy machine. -->
+    <simulator.nice>5</simulator.nice>
   </properties>
 
   <dependencies>
@@ -39,11 +41,21 @@
                raising a priority needs root. -->
           <argLine>
             @{argLine} ${weir.jvm} -XX:TieredStopAtLevel=4
-            -XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=5 -XX:CompilerThreadPriority=5
-            -XX:VMThreadPriority=5 -XX:-PrintWarnings
+            -XX:ThreadPriorityPolicy=1 -XX:JavaPriority5_To_OSPriority=${simulator.nice}
+            -XX:CompilerThreadPriority=${simulator.nice} -XX:VMThreadPriority=${simulator.nice} -XX:-PrintWarnings
           </argLine>
         </configuration>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The long simulations use only the CPU time that the other long tests leave. -->
+      <id>long</id>
+      <properties>
+        <simulator.nice>19</simulator.nice>
+      </properties>
+    </profile>
+  </profiles>
 </project>
