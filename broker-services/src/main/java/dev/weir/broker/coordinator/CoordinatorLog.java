@@ -68,6 +68,7 @@ final class CoordinatorLog<R> {
     private final Owner<R> owner;
     private int maxBatchBytes = MAX_BATCH_BYTES;
     private boolean isAppending;
+    private boolean isAppendOptional;
 
     /// @param leaderEpoch the epoch in which this node leads; appends in any other epoch are
     ///   rejected
@@ -172,8 +173,11 @@ final class CoordinatorLog<R> {
 
     /// Appends `records` in order, in as many batches as needed.
     ///
+    /// @param isOptional whether the append counts as committed if the partition refuses writes;
+    ///   otherwise it is retried until the partition accepts it
     /// @param metadataOffset the offset of the metadata image that the records are based on
-    void append(List<R> records, long metadataOffset, long wallMs) {
+    void append(List<R> records, boolean isOptional, long metadataOffset, long wallMs) {
+        isAppendOptional = isOptional;
         var encoded = new ArrayList<Encoded>(records.size());
         for (var record : records) {
             encoded.add(
@@ -223,6 +227,9 @@ final class CoordinatorLog<R> {
                 maxBatchBytes = limitBytes;
                 appendFrom(records, from);
             }
+            case ProduceOutcome.NotEnoughReplicas _, ProduceOutcome.LogDirFull _
+                    when isAppendOptional ->
+                    owner.onCommitted();
             case ProduceOutcome.NotEnoughReplicas _,
                     ProduceOutcome.Overloaded _,
                     ProduceOutcome.LogDirFull _ -> {

@@ -163,7 +163,7 @@ final class ShardRuntime<
             result.onCommitted(time).forEach(this::deliver);
         } else {
             inFlight = result;
-            log.append(records, metadataOffset, time.wallMs());
+            log.append(records, result.areRecordsOptional(), metadataOffset, time.wallMs());
         }
     }
 

@@ -216,6 +216,20 @@ class CoordinatorRuntimeTest {
     }
 
     @Test
+    void optionalRecordIsAwaitedUnlessThePartitionRefusesWrites() {
+        createTopic();
+
+        var served = add(CounterShard.CONFIRMED_READ);
+        assertThat(served.received).isEmpty();
+        environment.endAppend(new ProduceOutcome.NotEnoughReplicas(1, 2));
+        assertThat(served.received).containsExactly(0L);
+
+        var rejected = add(CounterShard.CONFIRMED_READ);
+        environment.endAppend(new ProduceOutcome.Rejected(HINT, false));
+        assertThat(rejected.received).containsExactly(NOT_COORDINATOR);
+    }
+
+    @Test
     void appendThatWroteNothingDiscardsStateAndReloads() {
         createTopic();
         var client = add(1);

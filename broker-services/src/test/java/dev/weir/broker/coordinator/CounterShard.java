@@ -34,15 +34,19 @@ final class CounterShard implements CoordinatorShard<CounterShard.Add, CounterSh
                 }
             };
 
+    /// The amount that reads the counter and writes it again, as an optional record.
+    static final long CONFIRMED_READ = Long.MAX_VALUE;
+
     /// Adds to the counter. 0 only reads it, and a negative amount makes the shard throw.
     record Add(long callId, long amount, boolean isStream) {}
 
     record Total(long recipient, long total, boolean isFinal) implements Effect {}
 
-    private record Changes(List<Long> records, List<Total> effects) implements Result<Total, Long> {
+    private record Changes(List<Long> records, List<Total> effects, boolean areRecordsOptional)
+            implements Result<Total, Long> {
 
         Changes() {
-            this(new ArrayList<>(), new ArrayList<>());
+            this(new ArrayList<>(), new ArrayList<>(), false);
         }
 
         @Override
@@ -83,6 +87,12 @@ final class CounterShard implements CoordinatorShard<CounterShard.Add, CounterSh
 
     @Override
     public void handle(Add add, CoordinatorTimestamp time) {
+        if (add.amount() == CONFIRMED_READ) {
+            pending =
+                    new Changes(
+                            List.of(total), List.of(new Total(add.callId(), total, true)), true);
+            return;
+        }
         total += add.amount();
         if (add.amount() < 0) {
             throw new IllegalArgumentException("injected");

@@ -41,6 +41,13 @@ public interface CoordinatorShard<E, F extends CoordinatorShard.Effect, R> {
         /// Returns the records to append, in order. A failure may leave any prefix in the log.
         List<R> records();
 
+        /// Returns whether the effects may be delivered without the records if the partition
+        /// refuses writes, because it has too few in-sync replicas or its disk is full. Only
+        /// records that change no state can be optional.
+        default boolean areRecordsOptional() {
+            return false;
+        }
+
         /// Returns the effects to deliver, in order. Called once, when all records are committed.
         List<F> onCommitted(CoordinatorTimestamp time);
     }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.UUID;
 import java.util.function.LongConsumer;
 
 /// Accumulates the output of one or more group events: the records to append to the log, and the
@@ -20,6 +21,10 @@ import java.util.function.LongConsumer;
 /// assignments. This matters because the records may span several batches, and the coordinator may
 /// fail between two of them.
 final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, GroupStateRecord> {
+
+    /// A record that changes nothing: the tombstone of an offset in a topic that cannot exist.
+    private static final GroupStateRecord NO_OP =
+            new GroupStateRecord.OffsetRemoved("", new TopicIdPartition(new UUID(0, 0), 0));
 
     /// The records before the last [#keepOrder], which later records no longer replace.
     private final List<GroupStateRecord> fixedRecords = new ArrayList<>();
@@ -34,6 +39,8 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
 
     private final List<GroupEffect> effects = new ArrayList<>();
     private final List<LongConsumer> afterCommitTasks = new ArrayList<>();
+    private boolean confirmsLeadership;
+    private boolean requiresConfirmation;
 
     /// Applies a record to `contents` immediately and queues it for the log. Only the last record
     /// for each key is written.
@@ -78,6 +85,18 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
         records.clear();
     }
 
+    /// Holds back the effects until a record is committed, even if there is nothing to write.
+    ///
+    /// A coordinator that is cut off from the other nodes does not learn that it has been replaced,
+    /// and would respond to a read with outdated state. It cannot commit a record, so a commit that
+    /// starts after the read has arrived proves that the state is current.
+    ///
+    /// @param isRequired whether the effects also wait while the partition refuses writes
+    void confirmLeadership(boolean isRequired) {
+        confirmsLeadership = true;
+        requiresConfirmation |= isRequired;
+    }
+
     void addEffect(GroupEffect effect) {
         effects.add(effect);
     }
@@ -87,7 +106,15 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
         var all = new ArrayList<>(fixedRecords);
         all.addAll(records.values());
         all.addAll(assignmentRecords.values());
-        return all;
+        return all.isEmpty() && confirmsLeadership ? List.of(NO_OP) : all;
+    }
+
+    @Override
+    public boolean areRecordsOptional() {
+        return !requiresConfirmation
+                && fixedRecords.isEmpty()
+                && records.isEmpty()
+                && assignmentRecords.isEmpty();
     }
 
     /// Registers a task to run when the effects are released for sending.

@@ -146,8 +146,14 @@ final class Group {
                     offsetsDeletedAtMs = time.wallMs();
                 }
             }
-            case GroupEvent.OffsetFetch(long callId) -> offsetCalls.add(callId);
-            case GroupEvent.StableOffsetFetch(long callId, _) -> offsetCalls.add(callId);
+            case GroupEvent.OffsetFetch(long callId) -> {
+                result.confirmLeadership(false);
+                offsetCalls.add(callId);
+            }
+            case GroupEvent.StableOffsetFetch(long callId, _) -> {
+                result.confirmLeadership(true);
+                offsetCalls.add(callId);
+            }
             case GroupEvent.DescribeGroup(long callId) -> describeCalls.add(callId);
             case GroupEvent.DeleteGroup(long callId) -> delete(callId, result);
             case GroupEvent.MessageReceived _ ->

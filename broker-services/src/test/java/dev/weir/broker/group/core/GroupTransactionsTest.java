@@ -9,6 +9,7 @@ import static dev.weir.broker.group.core.TransactionFixture.NO_MEMBER;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.group.classic.core.ClassicMember;
 import dev.weir.broker.group.classic.core.ClassicProtocol;
 import dev.weir.broker.group.classic.core.ClassicRequest;
@@ -82,6 +83,36 @@ class GroupTransactionsTest {
         assertThat(producer.sent(TransactionMessage.Acknowledgement.class)).isEmpty();
         groups.commitLog();
         assertThat(producer.sent(TransactionMessage.Acknowledgement.class)).isNotEmpty();
+    }
+
+    /// A coordinator that has been replaced cannot commit, and must not return its old offsets.
+    @Test
+    void offsetsAreReturnedOnlyAfterARecordIsCommittedToTheLog() {
+        groups.setOffset(T0, 1);
+        groups.isLogSlow = true;
+
+        long stable = fetchStable(T0);
+        assertThat(fetched(stable)).isNull();
+        groups.commitLog();
+        assertThat(fetched(stable).offsets()).containsOnlyKeys(T0);
+
+        long plain = call(GroupEvent.OffsetFetch::new);
+        assertThat(fetched(plain)).isNull();
+        groups.commitLog();
+        assertThat(fetched(plain).offsets()).containsOnlyKeys(T0);
+
+        groups.failOver();
+        assertThat(groups.shard.groups()).hasSize(1);
+        assertThat(committed()).isEqualTo(Map.of(T0, 1L));
+    }
+
+    @Test
+    void onlyAReadOfUnstableOffsetsIsServedWhileTheLogRefusesWrites() {
+        assertThat(resultOf(new GroupEvent.OffsetFetch(1)).areRecordsOptional()).isTrue();
+        assertThat(resultOf(new GroupEvent.StableOffsetFetch(1, _ -> true)).areRecordsOptional())
+                .isFalse();
+        var commit = new GroupEvent.OffsetCommit(2, NO_MEMBER, offsets(T0, 1));
+        assertThat(resultOf(new GroupEvent.OffsetFetch(1), commit).areRecordsOptional()).isFalse();
     }
 
     @Test
@@ -667,6 +698,13 @@ class GroupTransactionsTest {
         long callId = groups.nextCallId();
         groups.handle(event.apply(callId));
         return callId;
+    }
+
+    private CoordinatorShard.Result<?, ?> resultOf(GroupEvent... events) {
+        for (var event : events) {
+            groups.shard.handle(new GroupCoordinatorShard.Input("other", event), groups.time());
+        }
+        return groups.shard.drain(groups.time());
     }
 
     private long commitPlain(TopicIdPartition partition, long offset) {
