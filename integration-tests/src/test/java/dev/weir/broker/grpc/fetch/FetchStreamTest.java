@@ -21,6 +21,8 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatches;
 
+import io.grpc.netty.NettyChannelBuilder;
+
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -252,7 +254,12 @@ class FetchStreamTest {
             client.append(topic, batch);
         }
         long before = fetchedBytes();
-        var connection = node.connect();
+        // By default, gRPC enlarges its window according to the throughput that it measures.
+        var connection =
+                NettyChannelBuilder.forAddress("127.0.0.1", node.node().port())
+                        .usePlaintext()
+                        .flowControlWindow(1 << 20)
+                        .build();
         var stub = FetchServiceGrpc.newStub(connection);
         var stream = RecordedStream.<FetchRequest, FetchResponse>openWithoutReading(stub::fetch);
 
