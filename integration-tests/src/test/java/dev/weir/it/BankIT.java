@@ -6,27 +6,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
 
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /// Tests exactly-once processing under `kill -9` of nodes and workers. Each test takes about six
 /// minutes. [StreamsBankIT] runs the same test with Kafka Streams.
-@Tag("bank")
-@Execution(ExecutionMode.CONCURRENT)
+///
+/// Each test has its own shard. Runs that share two cores restart their nodes slowly, and get only
+/// a quarter of the kills.
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class BankIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
     @Test
+    @Tag("bank-grpc")
     void transformAppliesEachTransferOnce() {
         BankHarness.run(directory, GrpcBankWorker.class);
     }
 
     @Test
+    @Tag("bank-kafka")
     void kafkaProducerAppliesEachTransferOnce() {
         BankHarness.run(directory, KafkaBankWorker.class);
     }

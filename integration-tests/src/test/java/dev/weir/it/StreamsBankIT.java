@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /// Runs the test of [BankIT] with Kafka Streams. It takes about six minutes.
-@Tag("bank")
+@Tag("bank-streams")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class StreamsBankIT {
     @Test
