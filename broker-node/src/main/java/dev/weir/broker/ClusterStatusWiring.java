@@ -87,6 +87,7 @@ record ClusterStatusWiring(
         monitor.start();
         return new LocalNodeReporter(
                 nodeId,
+                dependencies.storage().startupState().incarnation(),
                 dependencies.identity().version(),
                 ManagementFactory.getRuntimeMXBean().getStartTime(),
                 dependencies.identity()::clockWarning,

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -34,6 +35,7 @@ import java.util.function.Supplier;
 /// @param isGcOverloaded as in [ProcessInfo]
 public record LocalNodeReporter(
         int nodeId,
+        UUID incarnation,
         String version,
         long startedMs,
         Supplier<String> clockWarning,
@@ -138,6 +140,7 @@ public record LocalNodeReporter(
     private ProcessInfo processInfo(List<Directory> directories) {
         return new ProcessInfo(
                 version,
+                Optional.of(incarnation),
                 startedMs,
                 clockWarning.get(),
                 isGcOverloaded.getAsBoolean(),

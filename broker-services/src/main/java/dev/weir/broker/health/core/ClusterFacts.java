@@ -16,6 +16,7 @@ import dev.weir.metadata.record.PartitionState;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
 
@@ -79,6 +80,22 @@ public record ClusterFacts(
     /// Returns whether a node's report arrived.
     boolean hasResponded(int id) {
         return clusterStatus.nodes().containsKey(id);
+    }
+
+    /// Returns whether a node's report comes from another process than the registered one. After a
+    /// crash, the metadata shows the former process as unfenced and in sync until its session
+    /// expires, although the new one serves nothing yet.
+    boolean hasRestarted(int id) {
+        var registered = image.brokers().broker(id).map(BrokerState::incarnation);
+        return Optional.ofNullable(clusterStatus.nodes().get(id))
+                .flatMap(report -> report.process().incarnation())
+                .filter(running -> !registered.equals(Optional.of(running)))
+                .isPresent();
+    }
+
+    /// Returns whether the process that the metadata describes has responded.
+    boolean isRunning(int id) {
+        return hasResponded(id) && !hasRestarted(id);
     }
 
     /// Returns the ISR size that acks=all requires. It can differ between the partitions of a

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 /// The CLI, the console and the metrics all display this one result.
 ///
 /// The cluster is healthy only on positive evidence: an active controller has responded, the
-/// evaluating node's metadata is as new as the controller's, and every unfenced node has reported.
-/// The evaluation is a pure function; see ADR 0027.
+/// evaluating node's metadata is as new as the controller's, and the registered process of every
+/// unfenced node has reported. The evaluation is a pure function; see ADR 0027.
 public final class HealthEvaluator {
 
     /// The findings that block a rolling restart even though their severity is not `BROKEN`.
@@ -183,7 +183,7 @@ public final class HealthEvaluator {
             return FindingText.sentence(findings.getFirst().title());
         }
         var service =
-                hasAny(MAY_FAIL_REQUESTS)
+                hasAny(MAY_FAIL_REQUESTS) || !NodeFindings.restarted(facts).isEmpty()
                         ? "Some writes or reads may fail. "
                         : "Writes and reads are working. ";
         long actionCount = findings.stream().filter(ClusterFinding::actionRequired).count();
@@ -202,8 +202,7 @@ public final class HealthEvaluator {
                             FindingText.nodes(facts.clusterStatus().nodes().keySet()));
         }
         var serving = facts.unfenced();
-        long responding =
-                serving.stream().filter(node -> facts.hasResponded(node.nodeId())).count();
+        long responding = serving.stream().filter(node -> facts.isRunning(node.nodeId())).count();
         var nodes =
                 FindingText.count(responding)
                         + (responding == 1 ? " node is serving" : " nodes are serving");

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Checks cluster health for nodes that the metadata shows as fenced or as having a failed disk.
+/// Checks cluster health for nodes that are fenced, are starting or have a failed disk.
 final class NodeFindings {
 
     /// Nodes that were fenced within this time of each other probably have a common cause.
@@ -23,6 +23,10 @@ final class NodeFindings {
         var fenced = fenced(facts);
         if (!fenced.isEmpty()) {
             findings.add(down(fenced, facts, quorum));
+        }
+        var restarted = restarted(facts);
+        if (!restarted.isEmpty()) {
+            findings.add(starting(restarted));
         }
         for (var broker : facts.members()) {
             int failed = broker.failedDirectories().size();
@@ -48,6 +52,26 @@ final class NodeFindings {
                 .filter(BrokerState::isFenced)
                 .map(BrokerState::nodeId)
                 .toList();
+    }
+
+    /// Returns the nodes whose former process is not fenced yet.
+    static List<Integer> restarted(ClusterFacts facts) {
+        return facts.unfenced().stream()
+                .map(BrokerState::nodeId)
+                .filter(facts::hasRestarted)
+                .toList();
+    }
+
+    private static ClusterFinding starting(List<Integer> nodes) {
+        return ClusterFinding.degraded(
+                        HealthCode.NODE_DOWN,
+                        Subject.node(nodes.getFirst()),
+                        FindingText.capitalize(FindingText.nodes(nodes))
+                                + (nodes.size() == 1 ? " has" : " have")
+                                + " restarted and not registered yet",
+                        "The metadata still describes the former process. Its partitions fail over"
+                                + " when its session expires.")
+                .selfHealing();
     }
 
     private static ClusterFinding down(

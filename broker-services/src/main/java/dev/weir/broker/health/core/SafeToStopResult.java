@@ -61,7 +61,7 @@ public record SafeToStopResult(boolean safeToStop, String reason) {
                                 state.replicationFactor(), _ -> facts.minInsync(topic, state));
                 long others =
                         state.isr().stream()
-                                .filter(id -> id != nodeId && facts.hasResponded(id))
+                                .filter(id -> id != nodeId && facts.isRunning(id))
                                 .count();
                 if (others == 0 && state.replicas().size() == 1) {
                     soleReplicas++;

@@ -26,7 +26,7 @@ public record StopRisk(int partitions, boolean losesQuorum) {
                 }
                 var others =
                         state.isr().stream()
-                                .filter(id -> id != nodeId && facts.hasResponded(id))
+                                .filter(id -> id != nodeId && facts.isRunning(id))
                                 .toList();
                 int needed =
                         TopicReplicationConfig.minInsyncReplicas(

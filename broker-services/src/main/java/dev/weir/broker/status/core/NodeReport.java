@@ -7,8 +7,10 @@ import dev.weir.common.TopicIdPartition;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedSet;
+import java.util.UUID;
 
 /// One node's status report: its process and disks, its diagnostics, the partitions that it leads
 /// and the groups that it coordinates. Immutable.
@@ -31,6 +33,8 @@ public record NodeReport(
 
     /// Information about the node's process and disks.
     ///
+    /// @param incarnation the id of this run of the process; empty if its version does not report
+    ///   it
     /// @param startedMs the start time, in epoch milliseconds
     /// @param clockWarning why the clock is considered unreliable, which suspends time-based
     ///   retention; empty if it is reliable
@@ -40,6 +44,7 @@ public record NodeReport(
     /// @param traffic the samples of the last hour, oldest first
     public record ProcessInfo(
             String version,
+            Optional<UUID> incarnation,
             long startedMs,
             String clockWarning,
             boolean isGcOverloaded,

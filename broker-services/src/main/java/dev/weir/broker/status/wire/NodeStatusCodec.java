@@ -126,6 +126,7 @@ public final class NodeStatusCodec {
                         .setStartedMs(process.startedMs())
                         .setClockWarning(process.clockWarning())
                         .setGcOverloaded(process.isGcOverloaded());
+        process.incarnation().map(TopicRefs::bytes).ifPresent(message::setIncarnation);
         process.directories().forEach(each -> message.addDirectories(directory(each)));
         process.traffic().forEach(each -> message.addTraffic(traffic(each)));
         for (var led : report.partitions()) {
@@ -191,6 +192,9 @@ public final class NodeStatusCodec {
                 message.getNodeId(),
                 new ProcessInfo(
                         message.getVersion(),
+                        message.getIncarnation().isEmpty()
+                                ? Optional.empty()
+                                : Optional.of(TopicRefs.id(message.getIncarnation())),
                         message.getStartedMs(),
                         message.getClockWarning(),
                         message.getGcOverloaded(),

@@ -69,6 +69,7 @@ final class ClusterFactsBuilder {
         boolean isFenced;
         int maxFeatureLevel = 1;
         boolean responds = true;
+        boolean hasRestarted;
         boolean isComplete = true;
         boolean isGcOverloaded;
         OptionalLong contactAgeMs = OptionalLong.of(10);
@@ -218,7 +219,14 @@ final class ClusterFactsBuilder {
         var disk = new Directory("/data", 100_000_000_000L, node.freeBytes);
         return new NodeReport(
                 id,
-                new ProcessInfo("1", 0, "", node.isGcOverloaded, List.of(disk), List.of()),
+                new ProcessInfo(
+                        "1",
+                        Optional.of(new UUID(node.hasRestarted ? 4 : 3, id)),
+                        0,
+                        "",
+                        node.isGcOverloaded,
+                        List.of(disk),
+                        List.of()),
                 new NodeDiagnostics(
                         id == 1 && isControllerActive ? Optional.of(view) : Optional.empty(),
                         node.oldestWorkMs,

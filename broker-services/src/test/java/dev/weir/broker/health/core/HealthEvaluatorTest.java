@@ -187,6 +187,18 @@ class HealthEvaluatorTest {
         }
     }
 
+    /// The new processes respond while they recover, before the controller fences the former ones.
+    @Test
+    void nodesThatHaveRestartedAreDownAlthoughTheMetadataShowsThemInSync() {
+        cluster.node(2).hasRestarted = true;
+        cluster.node(3).hasRestarted = true;
+
+        assertThat(onlyFinding(HealthCode.NODE_DOWN, Status.DEGRADED, false).title())
+                .isEqualTo("Nodes 2 and 3 have restarted and not registered yet");
+        assertThat(health().title()).startsWith("Some writes or reads may fail.");
+        assertThat(stopAdvice(1).safeToStop()).isFalse();
+    }
+
     @Test
     void reportsOneWayNetworkPartitionBetweenOtherNodes() {
         cannotReach(2, 3, Listener.INTERNAL);
