@@ -19,6 +19,8 @@ import java.util.OptionalInt;
 ///   session, and so may serve fetches
 /// @param isAheadOfLeader whether the replica has stopped replicating because it has committed
 ///   records that its leader lacks
+/// @param hasDisconnectedIsrMember whether this is a leader without a session with some member of
+///   its ISR, which may therefore have replaced it
 /// @param areTransactionsRecovered `false` while a new leader does not know the state of a
 ///   transaction that it found in its log, so that its last stable offset may be outdated
 /// @param wantsTicks whether a timeout, retry or periodic flush is pending
@@ -36,6 +38,7 @@ public record ReplicaStateSnapshot(
         long logEndOffset,
         boolean isInSyncFollower,
         boolean isAheadOfLeader,
+        boolean hasDisconnectedIsrMember,
         boolean areTransactionsRecovered,
         boolean wantsTicks,
         boolean closed) {
@@ -169,6 +172,12 @@ public record ReplicaStateSnapshot(
                 && (offset <= logEndOffset || !offline.isHighWatermarkCurrent())) {
             return new FetchDecision.Offline(offline.reason());
         }
-        return offset > logEndOffset ? new FetchDecision.OutOfRange() : new FetchDecision.Wait();
+        if (offset <= logEndOffset) {
+            return new FetchDecision.Wait();
+        }
+        // A newer leader may have the offset, and OUT_OF_RANGE makes a consumer reset its position.
+        return hasDisconnectedIsrMember
+                ? new FetchDecision.Rejected(leaderHint())
+                : new FetchDecision.OutOfRange();
     }
 }

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.UUID;
 
 /// Tests the leader's side of replication: which follower sessions it accepts, and which
@@ -288,6 +289,31 @@ class FollowerSessionManagerTest {
 
         assertThat(leader.take(ReplicaEffect.StopPush.class)).hasSize(1);
         assertThat(leader.highWatermark()).isEqualTo(3);
+    }
+
+    /// The follower may have been elected and have accepted more records.
+    @Test
+    void offsetBeyondTheEndIsOutOfRangeOnlyWhileTheIsrIsConnected() {
+        var notLeader = new FetchDecision.Rejected(new NotLeaderHint(NODE, 1));
+        assertThat(checkFetch(50)).isEqualTo(notLeader);
+
+        leader.open(OTHER, 7, 1, 0, -1);
+        assertThat(checkFetch(50)).isEqualTo(new FetchDecision.OutOfRange());
+
+        leader.step(new ReplicaEvent.LinkBroken(OTHER, ReplicationLane.IN_SYNC));
+        assertThat(checkFetch(50)).isEqualTo(notLeader);
+        assertThat(checkFetch(-1)).isEqualTo(new FetchDecision.OutOfRange());
+
+        leader.image(
+                assignment(NODE, 1, 2, List.of(NODE, OTHER), List.of(NODE)),
+                config(Durability.FSYNC, 1));
+        assertThat(checkFetch(50)).isEqualTo(new FetchDecision.OutOfRange());
+    }
+
+    private FetchDecision checkFetch(long offset) {
+        return leader.replica
+                .view()
+                .checkFetch(offset, OptionalInt.empty(), 0, IsolationLevel.READ_UNCOMMITTED);
     }
 
     @Test
