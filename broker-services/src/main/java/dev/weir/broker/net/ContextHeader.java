@@ -59,7 +59,7 @@ public final class ContextHeader {
     /// Returns the header's value. The deadline is sent as the time that remains at `nowMs`,
     /// because monotonic clocks differ between nodes.
     public static byte[] encode(RequestContext caller, long nowMs) {
-        var message = CallerContext.newBuilder().setProtocol(caller.protocol());
+        var message = CallerContext.newBuilder().setProtocol(caller.protocol()).setClientId(caller.owner().clientId());
         switch (caller.principal()) {
             case Principal.User(var name) -> message.setUser(name);
             case Principal.SuperUser(var name) -> message.setSuperUser(name);
@@ -92,7 +92,8 @@ public final class ContextHeader {
                     message.getProtocol(),
                     address(message),
                     deadlineMs,
-                    source);
+                    source,
+                    message.getClientId());
         } catch (InvalidProtocolBufferException
                 | UnknownHostException
                 | IllegalArgumentException e) {

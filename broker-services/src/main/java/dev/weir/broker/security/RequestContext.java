@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
+import dev.weir.common.ResourceOwner;
 import org.jspecify.annotations.Nullable;
 
 import java.net.InetSocketAddress;
@@ -15,12 +16,14 @@ import java.net.SocketAddress;
 ///   none
 /// @param deadlineMs the caller's deadline in monotonic milliseconds, or [#NO_DEADLINE]
 /// @param source how the request reached this node's services
+/// @param clientId the name that the client gave itself, or empty
 public record RequestContext(
         Principal principal,
         String protocol,
         InetSocketAddress address,
         long deadlineMs,
-        Source source) {
+        Source source,
+        String clientId) {
 
     /// The `address` of a caller that is not connected over IP.
     public static final InetSocketAddress NO_ADDRESS = InetSocketAddress.createUnresolved("", 0);
@@ -39,6 +42,16 @@ public record RequestContext(
         THIS_NODE,
         /// Another node sent the request, for itself or for a client.
         OTHER_NODE
+    }
+
+    /// Creates the context of a caller without a client id.
+    public RequestContext(
+            Principal principal,
+            String protocol,
+            InetSocketAddress address,
+            long deadlineMs,
+            Source source) {
+        this(principal, protocol, address, deadlineMs, source, "");
     }
 
     /// Returns the context of a request without a deadline that arrived on a connection.
@@ -92,7 +105,7 @@ public record RequestContext(
     /// Returns a copy whose deadline is no later than `endMs`, in monotonic milliseconds.
     public RequestContext withDeadline(long endMs) {
         return new RequestContext(
-                principal, protocol, address, Math.min(deadlineMs, endMs), source);
+                principal, protocol, address, Math.min(deadlineMs, endMs), source, clientId);
     }
 
     /// Returns a copy whose deadline is [#timeoutMs] after `nowMs`, for a part of the request whose
@@ -103,12 +116,27 @@ public record RequestContext(
 
     /// Returns a copy with another source.
     public RequestContext withSource(Source other) {
-        return new RequestContext(principal, protocol, address, deadlineMs, other);
+        return new RequestContext(principal, protocol, address, deadlineMs, other, clientId);
     }
 
     /// Returns a copy without a deadline, for work that must finish even after the caller's call
     /// has ended.
     public RequestContext withoutDeadline() {
-        return new RequestContext(principal, protocol, address, NO_DEADLINE, source);
+        return new RequestContext(principal, protocol, address, NO_DEADLINE, source, clientId);
+    }
+
+    /// Returns a copy with another client id.
+    public RequestContext withClientId(String other) {
+        return new RequestContext(principal, protocol, address, deadlineMs, source, other);
+    }
+
+    /// Returns the owner of the memory that this request causes.
+    public ResourceOwner owner() {
+        if (principal.equals(Principal.ANONYMOUS)) {
+            return ResourceOwner.address(host(), clientId);
+        }
+        return principal instanceof Principal.User(var name)
+                ? ResourceOwner.user(name)
+                : ResourceOwner.SYSTEM;
     }
 }

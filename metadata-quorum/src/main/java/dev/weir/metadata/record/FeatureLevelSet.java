@@ -30,8 +30,12 @@ public record FeatureLevelSet(String feature, int level) implements MetadataReco
     /// metadata record.
     public static final int TRANSACTIONS_LEVEL = 5;
 
+    /// The level from which stored state records its owner, and the metadata may contain blocked
+    /// users, quotas for requests and connections, and the narrower administrative permissions.
+    public static final int CLIENT_ISOLATION_LEVEL = 6;
+
     /// The highest level that this build supports, and the level of a new cluster.
-    public static final int MAX_WEIR_VERSION_LEVEL = TRANSACTIONS_LEVEL;
+    public static final int MAX_WEIR_VERSION_LEVEL = CLIENT_ISOLATION_LEVEL;
 
     public FeatureLevelSet {
         ArgumentChecks.notEmpty(feature, "feature");

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.common;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Counts how much of one limited resource each [ResourceOwner] holds, and decides who may have
+/// more.
+///
+/// A fixed share for each owner would waste the capacity of idle owners, and serving owners in the
+/// order of arrival would let one of them take everything. Instead, an owner may grow while it
+/// holds at most four times the capacity that remains free. A single owner can thus use 80% of the
+/// limit, two equal ones 44% each, and so on. As the free capacity shrinks, the largest owner is
+/// refused first, and something always remains for a smaller one. One client id of an address may
+/// hold three times the free capacity, which leaves a reserve for the address's other clients.
+///
+/// Source: Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet
+/// Switches", IEEE/ACM Transactions on Networking 6(2), 1998.
+///
+/// Amounts are in the resource's unit, usually bytes. Not thread-safe.
+public final class FairShare {
+
+    private static final int OWNER_FACTOR = 4;
+    private static final int CLIENT_ID_FACTOR = 3;
+
+    /// The amount that one owner holds.
+    public record Holding(ResourceOwner owner, long amount) {}
+
+    private final long limit;
+
+    /// The amounts by user or address. Keys are strings, because a hash map finds colliding keys in
+    /// logarithmic time only if they are comparable, and clients choose their ids.
+    private final Map<String, Long> byOwner = new HashMap<>();
+
+    /// The amounts of addresses by client id.
+    private final Map<String, Long> byClientId = new HashMap<>();
+
+    private long used;
+
+    /// @param limit the amount that all owners together may hold; at least 1
+    public FairShare(long limit) {
+        if (limit <= 0) {
+            throw new IllegalArgumentException("the limit must be positive, not " + limit);
+        }
+        this.limit = limit;
+    }
+
+    /// Returns whether the owner may hold `growth` more. It may always stay as it is or shrink.
+    public boolean admits(ResourceOwner owner, long growth) {
+        if (growth <= 0) {
+            return true;
+        }
+        double free = (double) limit - used - growth;
+        if (owner.kind() == ResourceOwner.Kind.SYSTEM) {
+            return free >= 0;
+        }
+        return usedBy(owner.withoutClientId()) + growth <= OWNER_FACTOR * free
+                && (owner.clientId().isEmpty()
+                        || usedBy(owner) + growth <= CLIENT_ID_FACTOR * free);
+    }
+
+    /// Changes the owner's amount, even beyond the limit.
+    ///
+    /// @param change negative to release
+    /// @throws IllegalStateException if the owner releases more than it holds
+    public void add(ResourceOwner owner, long change) {
+        if (usedBy(owner) + change < 0) {
+            throw new IllegalStateException(
+                    "%s released %d but holds only %d".formatted(owner, -change, usedBy(owner)));
+        }
+        add(byOwner, owner.withoutClientId(), change);
+        if (!owner.clientId().isEmpty()) {
+            add(byClientId, owner, change);
+        }
+        used += change;
+    }
+
+    private static void add(Map<String, Long> amounts, ResourceOwner owner, long change) {
+        amounts.compute(
+                owner.encode(),
+                (_, before) -> {
+                    long after = (before == null ? 0 : before) + change;
+                    return after == 0 ? null : after;
+                });
+    }
+
+    /// Returns the owner's amount. That of an address without a client id includes all its clients.
+    public long usedBy(ResourceOwner owner) {
+        return (owner.clientId().isEmpty() ? byOwner : byClientId).getOrDefault(owner.encode(), 0L);
+    }
+
+    /// Returns the amount of all owners.
+    public long used() {
+        return used;
+    }
+
+    /// Returns the amount that all owners together may hold.
+    public long limit() {
+        return limit;
+    }
+
+    /// Returns up to `count` users and addresses, the largest first. Sorts all of them.
+    public List<Holding> largestOwners(int count) {
+        return largest(byOwner, count);
+    }
+
+    /// Returns up to `count` client ids of addresses, the largest first. Sorts all of them.
+    public List<Holding> largestClientIds(int count) {
+        return largest(byClientId, count);
+    }
+
+    private static List<Holding> largest(Map<String, Long> amounts, int count) {
+        return amounts.entrySet().stream()
+                .sorted(
+                        Map.Entry.<String, Long>comparingByValue(Comparator.reverseOrder())
+                                .thenComparing(Map.Entry.comparingByKey()))
+                .limit(count)
+                .map(entry -> new Holding(ResourceOwner.decode(entry.getKey()), entry.getValue()))
+                .toList();
+    }
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.common;
+
+import java.util.List;
+
+/// A snapshot of who holds one limited resource of a node.
+///
+/// @param resource the name that operators see, such as `consumer-groups`
+/// @param owners the largest users and addresses, the largest first
+/// @param clientIds the largest client ids of addresses, the largest first
+public record ResourceUsage(
+        String resource,
+        long usedBytes,
+        long limitBytes,
+        List<FairShare.Holding> owners,
+        List<FairShare.Holding> clientIds) {
+
+    /// The number of owners, and of client ids, that [#of] lists.
+    public static final int MAX_LISTED = 5;
+
+    public ResourceUsage {
+        owners = List.copyOf(owners);
+        clientIds = List.copyOf(clientIds);
+    }
+
+    /// Returns a snapshot of a resource that is counted in bytes.
+    public static ResourceUsage of(String resource, FairShare share) {
+        return new ResourceUsage(
+                resource,
+                share.used(),
+                share.limit(),
+                share.largestOwners(MAX_LISTED),
+                share.largestClientIds(MAX_LISTED));
+    }
+}
