@@ -24,6 +24,7 @@ import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleSettings;
 import dev.weir.broker.limits.NodeProbes;
 import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.limits.ResourceUsageRegistry;
 import dev.weir.broker.logging.Logging;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
@@ -116,6 +117,7 @@ public final class BrokerNode implements AutoCloseable {
     private final NodeMetrics metrics = new NodeMetrics();
     private final AppliedOffsetTracker assignedOffset = new AppliedOffsetTracker();
     private final NodeProblemRegistry problems = new NodeProblemRegistry();
+    private final ResourceUsageRegistry resourceUsage = new ResourceUsageRegistry();
     private final DeferredTransactionChannel transactionChannel = new DeferredTransactionChannel();
     private final GcMonitor gc = new GcMonitor();
     private final ShutdownSequence shutdown = new ShutdownSequence();
@@ -226,6 +228,11 @@ public final class BrokerNode implements AutoCloseable {
     /// Returns the registry of this node's problems, which are reported in the cluster's health.
     public NodeProblemRegistry problems() {
         return problems;
+    }
+
+    /// Returns the registry of this node's limited resources and their largest owners.
+    public ResourceUsageRegistry resourceUsage() {
+        return resourceUsage;
     }
 
     /// Performs a controlled shutdown, and returns when everything is synced and closed. Later
@@ -534,6 +541,7 @@ public final class BrokerNode implements AutoCloseable {
                         data::flushActivity,
                         stallMonitor,
                         problems,
+                        resourceUsage,
                         gc::isOverloaded,
                         producerIds,
                         groups,

@@ -57,6 +57,7 @@ import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.limits.RequestResources;
+import dev.weir.broker.limits.ResourceUsageRegistry;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.ProducerIdAllocator;
@@ -166,6 +167,7 @@ public final class ServiceWiring implements AutoCloseable {
     /// @param flushes the running and the recent flushes of the data directories
     /// @param oldestWorkMs the age of the oldest flush or queued task, in milliseconds
     /// @param problems reported as findings of the cluster's health
+    /// @param resourceUsage the node's one registry, in which every limited resource registers
     public record Dependencies(
             BrokerConfig config,
             ServerIdentity identity,
@@ -179,6 +181,7 @@ public final class ServiceWiring implements AutoCloseable {
             Supplier<FlushActivity> flushes,
             LongSupplier oldestWorkMs,
             NodeProblemRegistry problems,
+            ResourceUsageRegistry resourceUsage,
             BooleanSupplier isGcOverloaded,
             ProducerIdAllocator producerIds,
             GroupCoordinator groups,
