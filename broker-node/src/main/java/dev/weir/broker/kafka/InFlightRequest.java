@@ -172,7 +172,7 @@ final class InFlightRequest implements KafkaCall {
             if (login != null && !login.admit(registration.api(), bytes, this)) {
                 return;
             }
-            caller = host.caller();
+            caller = host.identifyClient(clientId());
             work = registration.read(bytes, this);
         } catch (RuntimeException e) {
             // Any client can send a malformed request, so this is logged only at debug level.

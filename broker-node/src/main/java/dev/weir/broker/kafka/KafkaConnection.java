@@ -419,6 +419,17 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         caller = client;
     }
 
+    /// Returns the caller with the client id of a request that starts now. Later requests are
+    /// assumed to have the same one until their headers are read. Event loop only.
+    RequestContext identifyClient(String clientId) {
+        var current = caller;
+        if (!current.clientId().equals(clientId)) {
+            current = current.withClientId(clientId);
+            caller = current;
+        }
+        return current;
+    }
+
     ConnectionThrottle throttle() {
         return throttle;
     }
