@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -30,12 +31,11 @@ public final class FairShare {
 
     private final long limit;
 
-    /// The amounts by user or address. Keys are strings, because a hash map finds colliding keys in
-    /// logarithmic time only if they are comparable, and clients choose their ids.
-    private final Map<String, Long> byOwner = new HashMap<>();
+    /// The amounts by user or address.
+    private final Map<ResourceOwner, Long> byOwner = new HashMap<>();
 
     /// The amounts of addresses by client id.
-    private final Map<String, Long> byClientId = new HashMap<>();
+    private final Map<ResourceOwner, Long> byClientId = new HashMap<>();
 
     private long used;
 
@@ -61,6 +61,24 @@ public final class FairShare {
                         || usedBy(owner) + growth <= CLIENT_ID_FACTOR * free);
     }
 
+    /// Returns whether the owner may have one more long-lived item, such as a consumer group. This
+    /// is stricter than [#admits], so that the items of an owner that is refused new ones can still
+    /// grow. A single user's new items are refused at 71% of the limit, a single client id's at
+    /// 67%, and those of [ResourceOwner#SYSTEM] at 75%.
+    public boolean admitsNewItem(ResourceOwner owner, long size) {
+        int divisor = owner.kind() == ResourceOwner.Kind.SYSTEM ? 3 : 8;
+        return admits(owner, size + usedBy(owner.withoutClientId()) / divisor);
+    }
+
+    /// Describes for an error message how much an owner holds. It must be sanitized.
+    ///
+    /// @param unit the unit of the amounts, such as `bytes`
+    public String describe(ResourceOwner owner, String unit) {
+        var whole = owner.withoutClientId();
+        return "%d of %d %s are in use, %d of them by %s"
+                .formatted(used, limit, unit, usedBy(whole), whole);
+    }
+
     /// Changes the owner's amount, even beyond the limit.
     ///
     /// @param change negative to release
@@ -77,18 +95,15 @@ public final class FairShare {
         used += change;
     }
 
-    private static void add(Map<String, Long> amounts, ResourceOwner owner, long change) {
-        amounts.compute(
-                owner.encode(),
-                (_, before) -> {
-                    long after = (before == null ? 0 : before) + change;
-                    return after == 0 ? null : after;
-                });
+    private static void add(Map<ResourceOwner, Long> amounts, ResourceOwner owner, long change) {
+        if (change != 0) {
+            amounts.merge(owner, change, (before, more) -> before + more == 0 ? null : before + more);
+        }
     }
 
     /// Returns the owner's amount. That of an address without a client id includes all its clients.
     public long usedBy(ResourceOwner owner) {
-        return (owner.clientId().isEmpty() ? byOwner : byClientId).getOrDefault(owner.encode(), 0L);
+        return (owner.clientId().isEmpty() ? byOwner : byClientId).getOrDefault(owner, 0L);
     }
 
     /// Returns the amount of all owners.
@@ -111,13 +126,11 @@ public final class FairShare {
         return largest(byClientId, count);
     }
 
-    private static List<Holding> largest(Map<String, Long> amounts, int count) {
-        return amounts.entrySet().stream()
-                .sorted(
-                        Map.Entry.<String, Long>comparingByValue(Comparator.reverseOrder())
-                                .thenComparing(Map.Entry.comparingByKey()))
-                .limit(count)
-                .map(entry -> new Holding(ResourceOwner.decode(entry.getKey()), entry.getValue()))
-                .toList();
+    private static List<Holding> largest(Map<ResourceOwner, Long> amounts, int count) {
+        var holdings = new ArrayList<Holding>(amounts.size());
+        amounts.forEach((owner, amount) -> holdings.add(new Holding(owner, amount)));
+        holdings.sort(
+                Comparator.comparingLong(Holding::amount).reversed().thenComparing(Holding::owner));
+        return List.copyOf(holdings.subList(0, Math.min(count, holdings.size())));
     }
 }

@@ -8,7 +8,8 @@ package dev.weir.common;
 ///
 /// @param name the user's name or the address; empty for the other kinds
 /// @param clientId empty unless `kind` is [Kind#ADDRESS]; cut to [#MAX_CLIENT_ID_LENGTH]
-public record ResourceOwner(Kind kind, String name, String clientId) {
+public record ResourceOwner(Kind kind, String name, String clientId)
+        implements Comparable<ResourceOwner> {
 
     /// Client ids that agree in this many characters are one owner, which bounds an owner's size.
     public static final int MAX_CLIENT_ID_LENGTH = 64;
@@ -78,6 +79,15 @@ public record ResourceOwner(Kind kind, String name, String clientId) {
     /// Returns the user or address as a whole.
     public ResourceOwner withoutClientId() {
         return clientId.isEmpty() ? this : new ResourceOwner(kind, name, "");
+    }
+
+    /// Orders owners by kind, name and client id. Clients choose their ids, and a hash map finds
+    /// colliding keys in logarithmic time only if they are comparable.
+    @Override
+    public int compareTo(ResourceOwner other) {
+        int order = kind.compareTo(other.kind);
+        order = order != 0 ? order : name.compareTo(other.name);
+        return order != 0 ? order : clientId.compareTo(other.clientId);
     }
 
     /// Returns a description for messages, such as `user "alice"`. Clients choose parts of it, so
