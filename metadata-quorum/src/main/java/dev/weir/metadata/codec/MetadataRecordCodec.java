@@ -29,6 +29,7 @@ import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 import dev.weir.metadata.security.QuotaEntity;
 import dev.weir.metadata.security.QuotaKey;
+import dev.weir.metadata.v1.BlockedUser;
 import dev.weir.metadata.v1.BrokerRef;
 import dev.weir.metadata.v1.DirectoryRef;
 import dev.weir.metadata.v1.Envelope;
@@ -60,12 +61,13 @@ public final class MetadataRecordCodec {
                                     .setFeature(feature)
                                     .setLevel(level)
                                     .build());
-            case TopicCreated(var topicId, var name) ->
+            case TopicCreated(var topicId, var name, var owner) ->
                     envelope(
                             MetadataRecordType.TOPIC_CREATED,
                             dev.weir.metadata.v1.TopicCreated.newBuilder()
                                     .setTopicId(bytes(topicId))
                                     .setName(name)
+                                    .setOwner(owner.encode())
                                     .build());
             case TopicDeleted(var topicId) ->
                     envelope(
@@ -185,7 +187,15 @@ public final class MetadataRecordCodec {
                             quota(entity, key).setValue(value).build());
             case SecurityRecord.QuotaRemoved(var entity, var key) ->
                     envelope(MetadataRecordType.QUOTA_REMOVED, quota(entity, key).build());
+            case SecurityRecord.UserBlocked(var user) ->
+                    envelope(MetadataRecordType.USER_BLOCKED, blockedUser(user));
+            case SecurityRecord.UserUnblocked(var user) ->
+                    envelope(MetadataRecordType.USER_UNBLOCKED, blockedUser(user));
         };
+    }
+
+    private static BlockedUser blockedUser(String user) {
+        return BlockedUser.newBuilder().setUser(user).build();
     }
 
     private static QuotaEntry.Builder quota(QuotaEntity entity, QuotaKey key) {

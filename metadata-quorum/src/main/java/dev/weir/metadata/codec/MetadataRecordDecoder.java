@@ -8,6 +8,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.UnsupportedFeatureLevelException;
 import dev.weir.metadata.record.BrokerFenced;
@@ -33,6 +34,7 @@ import dev.weir.metadata.security.Acl;
 import dev.weir.metadata.security.QuotaKey;
 import dev.weir.metadata.security.ScramAlgorithm;
 import dev.weir.metadata.v1.AclEntry;
+import dev.weir.metadata.v1.BlockedUser;
 import dev.weir.metadata.v1.BrokerRef;
 import dev.weir.metadata.v1.DirectoryRef;
 import dev.weir.metadata.v1.QuotaEntry;
@@ -52,7 +54,10 @@ final class MetadataRecordDecoder {
                 case FEATURE_LEVEL_SET -> featureLevelSet(body);
                 case TOPIC_CREATED -> {
                     var proto = parse(dev.weir.metadata.v1.TopicCreated.parser(), body);
-                    yield new TopicCreated(id(proto.getTopicId()), proto.getName());
+                    yield new TopicCreated(
+                            id(proto.getTopicId()),
+                            proto.getName(),
+                            ResourceOwner.decode(proto.getOwner()));
                 }
                 case TOPIC_DELETED ->
                         new TopicDeleted(
@@ -118,6 +123,8 @@ final class MetadataRecordDecoder {
                 case ACL_DELETED -> new SecurityRecord.AclDeleted(acl(body));
                 case QUOTA_SET, QUOTA_REMOVED ->
                         quotaRecord(type, parse(QuotaEntry.parser(), body));
+                case USER_BLOCKED -> new SecurityRecord.UserBlocked(blockedUser(body));
+                case USER_UNBLOCKED -> new SecurityRecord.UserUnblocked(blockedUser(body));
             };
         } catch (IllegalArgumentException | ArithmeticException e) {
             throw new MalformedMetadataException(type + ": " + e.getMessage(), e);
@@ -155,6 +162,10 @@ final class MetadataRecordDecoder {
         var proto = parse(dev.weir.metadata.v1.CredentialRemoved.parser(), body);
         return new SecurityRecord.CredentialRemoved(
                 proto.getUser(), ScramAlgorithm.valueOf(proto.getAlgorithm()));
+    }
+
+    private static String blockedUser(ByteString body) {
+        return parse(BlockedUser.parser(), body).getUser();
     }
 
     private static Acl acl(ByteString body) {
@@ -197,6 +208,8 @@ final class MetadataRecordDecoder {
                     CREDENTIAL_REMOVED,
                     ACL_CREATED,
                     ACL_DELETED,
+                    USER_BLOCKED,
+                    USER_UNBLOCKED,
                     QUOTA_SET,
                     QUOTA_REMOVED ->
                     throw new IllegalStateException(

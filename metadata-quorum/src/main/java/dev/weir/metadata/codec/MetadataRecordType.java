@@ -33,7 +33,9 @@ public enum MetadataRecordType {
     ACL_CREATED(23),
     ACL_DELETED(24),
     QUOTA_SET(25),
-    QUOTA_REMOVED(26);
+    QUOTA_REMOVED(26),
+    USER_BLOCKED(27),
+    USER_UNBLOCKED(28);
 
     /// The version of every record type so far.
     static final int VERSION = 0;

@@ -55,6 +55,11 @@ public final class SecurityProtoConverter {
             case QuotaEntity.Default _ -> message.setDefaultClientId(true);
             case QuotaEntity.Named(var name) -> message.setClientId(name);
         }
+        switch (entity.ip()) {
+            case QuotaEntity.Absent _ -> {}
+            case QuotaEntity.Default _ -> message.setDefaultIp(true);
+            case QuotaEntity.Named(var name) -> message.setIp(name);
+        }
         return message.build();
     }
 
@@ -90,6 +95,12 @@ public final class SecurityProtoConverter {
                     case DEFAULT_CLIENT_ID -> QuotaEntity.DEFAULT;
                     case CLIENT_ID -> new QuotaEntity.Named(message.getClientId());
                 };
-        return new QuotaEntity(user, clientId);
+        var ip =
+                switch (message.getAddressCase()) {
+                    case ADDRESS_NOT_SET -> QuotaEntity.ABSENT;
+                    case DEFAULT_IP -> QuotaEntity.DEFAULT;
+                    case IP -> new QuotaEntity.Named(message.getIp());
+                };
+        return new QuotaEntity(user, clientId, ip);
     }
 }

@@ -8,6 +8,8 @@ import dev.weir.metadata.record.SecurityRecord.CredentialRemoved;
 import dev.weir.metadata.record.SecurityRecord.CredentialSet;
 import dev.weir.metadata.record.SecurityRecord.QuotaRemoved;
 import dev.weir.metadata.record.SecurityRecord.QuotaSet;
+import dev.weir.metadata.record.SecurityRecord.UserBlocked;
+import dev.weir.metadata.record.SecurityRecord.UserUnblocked;
 import dev.weir.metadata.security.Acl;
 import dev.weir.metadata.security.QuotaEntity;
 import dev.weir.metadata.security.QuotaKey;
@@ -22,6 +24,7 @@ import org.pcollections.TreePSet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The part of a [ClusterImage] that holds users, ACLs and quotas. Immutable.
 ///
@@ -30,13 +33,16 @@ import java.util.Optional;
 ///
 /// @param credentials the password verifiers by user name and mechanism; no inner map is empty
 /// @param quotas the limits by entity and key; no inner map is empty
+/// @param blockedUsers the names of the users whose logins are refused
 public record SecurityImage(
         PSortedMap<String, PSortedMap<ScramAlgorithm, ScramVerifier>> credentials,
         PSortedSet<Acl> acls,
-        PSortedMap<QuotaEntity, PSortedMap<QuotaKey, Double>> quotas) {
+        PSortedMap<QuotaEntity, PSortedMap<QuotaKey, Double>> quotas,
+        PSortedSet<String> blockedUsers) {
     /// The image without users, ACLs and quotas.
     public static final SecurityImage EMPTY =
-            new SecurityImage(TreePMap.empty(), TreePSet.empty(), TreePMap.empty());
+            new SecurityImage(
+                    TreePMap.empty(), TreePSet.empty(), TreePMap.empty(), TreePSet.empty());
 
     /// Returns the verifiers of a user, which are none if the user does not exist.
     public PSortedMap<ScramAlgorithm, ScramVerifier> credentialsOf(String user) {
@@ -47,6 +53,16 @@ public record SecurityImage(
     /// Returns the verifier of a user for one mechanism.
     public Optional<ScramVerifier> credential(String user, ScramAlgorithm algorithm) {
         return Optional.ofNullable(credentialsOf(user).get(algorithm));
+    }
+
+    /// Returns the names of the users that have a password or an ACL, possibly with repetitions.
+    public Stream<String> userNames() {
+        return Stream.concat(
+                credentials.keySet().stream(),
+                acls.stream()
+                        .map(Acl::principal)
+                        .filter(principal -> !principal.equals(Acl.ANY_USER))
+                        .map(principal -> principal.substring(Acl.USER_PREFIX.length())));
     }
 
     /// Returns the limits that are set for exactly `entity`.
@@ -70,8 +86,14 @@ public record SecurityImage(
                     withCredentials(user, credentialsOf(user).plus(algorithm, verifier));
             case CredentialRemoved(var user, var algorithm) ->
                     withCredentials(user, credentialsOf(user).minus(algorithm));
-            case AclCreated(var acl) -> new SecurityImage(credentials, acls.plus(acl), quotas);
-            case AclDeleted(var acl) -> new SecurityImage(credentials, acls.minus(acl), quotas);
+            case AclCreated(var acl) ->
+                    new SecurityImage(credentials, acls.plus(acl), quotas, blockedUsers);
+            case AclDeleted(var acl) ->
+                    new SecurityImage(credentials, acls.minus(acl), quotas, blockedUsers);
+            case UserBlocked(var user) ->
+                    new SecurityImage(credentials, acls, quotas, blockedUsers.plus(user));
+            case UserUnblocked(var user) ->
+                    new SecurityImage(credentials, acls, quotas, blockedUsers.minus(user));
             case QuotaSet(var entity, var key, var value) ->
                     withQuotas(entity, quotasOf(entity).plus(key, value));
             case QuotaRemoved(var entity, var key) ->
@@ -92,6 +114,7 @@ public record SecurityImage(
                 (entity, values) ->
                         values.forEach(
                                 (key, value) -> records.add(new QuotaSet(entity, key, value))));
+        blockedUsers.forEach(user -> records.add(new UserBlocked(user)));
         return records;
     }
 
@@ -102,6 +125,8 @@ public record SecurityImage(
                     credentialsOf(user).containsKey(algorithm);
             case AclCreated(var acl) -> !acls.contains(acl);
             case AclDeleted(var acl) -> acls.contains(acl);
+            case UserBlocked(var user) -> !blockedUsers.contains(user);
+            case UserUnblocked(var user) -> blockedUsers.contains(user);
             case QuotaRemoved(var entity, var key) -> quotasOf(entity).containsKey(key);
         };
     }
@@ -111,13 +136,15 @@ public record SecurityImage(
         return new SecurityImage(
                 verifiers.isEmpty() ? credentials.minus(user) : credentials.plus(user, verifiers),
                 acls,
-                quotas);
+                quotas,
+                blockedUsers);
     }
 
     private SecurityImage withQuotas(QuotaEntity entity, PSortedMap<QuotaKey, Double> values) {
         return new SecurityImage(
                 credentials,
                 acls,
-                values.isEmpty() ? quotas.minus(entity) : quotas.plus(entity, values));
+                values.isEmpty() ? quotas.minus(entity) : quotas.plus(entity, values),
+                blockedUsers);
     }
 }

@@ -20,7 +20,8 @@ public sealed interface SecurityRecord extends MetadataRecord {
     /// Returns the kind of entry that the record changes.
     default Subject subject() {
         return switch (this) {
-            case CredentialSet _, CredentialRemoved _ -> Subject.USERS;
+            case CredentialSet _, CredentialRemoved _, UserBlocked _, UserUnblocked _ ->
+                    Subject.USERS;
             case AclCreated _, AclDeleted _ -> Subject.ACLS;
             case QuotaSet _, QuotaRemoved _ -> Subject.QUOTAS;
         };
@@ -32,6 +33,12 @@ public sealed interface SecurityRecord extends MetadataRecord {
 
     /// Removes an existing verifier. The user ceases to exist with its last verifier.
     record CredentialRemoved(String user, ScramAlgorithm algorithm) implements SecurityRecord {}
+
+    /// Blocks a user that is not blocked yet. Requires [FeatureLevelSet#CLIENT_ISOLATION_LEVEL].
+    record UserBlocked(String user) implements SecurityRecord {}
+
+    /// Removes an existing block.
+    record UserUnblocked(String user) implements SecurityRecord {}
 
     /// Adds an ACL that does not exist yet.
     record AclCreated(Acl acl) implements SecurityRecord {}

@@ -5,8 +5,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Optional;
 
-/// The clients to which a quota applies: a user, a client id, or a client id of a user (KIP-546).
-public record QuotaEntity(Part user, Part clientId) implements Comparable<QuotaEntity> {
+/// The clients to which a quota applies: a user, a client id, a client id of a user (KIP-546), or
+/// an IP address (KIP-612).
+public record QuotaEntity(Part user, Part clientId, Part ip) implements Comparable<QuotaEntity> {
     /// The entity does not distinguish clients by this part.
     public static final Part ABSENT = new Absent();
 
@@ -18,9 +19,20 @@ public record QuotaEntity(Part user, Part clientId) implements Comparable<QuotaE
                     .thenComparing(part -> part instanceof Named(var name) ? name : "");
     private static final Comparator<QuotaEntity> ORDER =
             Comparator.comparing(QuotaEntity::user, PART_ORDER)
-                    .thenComparing(QuotaEntity::clientId, PART_ORDER);
+                    .thenComparing(QuotaEntity::clientId, PART_ORDER)
+                    .thenComparing(QuotaEntity::ip, PART_ORDER);
 
-    /// The user or the client id of an entity.
+    /// Creates an entity without an IP address.
+    public QuotaEntity(Part user, Part clientId) {
+        this(user, clientId, ABSENT);
+    }
+
+    /// Returns the entity of an IP address.
+    public static QuotaEntity ofIp(Part ip) {
+        return new QuotaEntity(ABSENT, ABSENT, ip);
+    }
+
+    /// The user, the client id or the IP address of an entity.
     public sealed interface Part {}
 
     /// See [#ABSENT].
@@ -29,7 +41,7 @@ public record QuotaEntity(Part user, Part clientId) implements Comparable<QuotaE
     /// See [#DEFAULT].
     public record Default() implements Part {}
 
-    /// One user or client id. A user's name has no `User:` prefix.
+    /// One user, client id or IP address. A user's name has no `User:` prefix.
     public record Named(String name) implements Part {}
 
     /// Returns a text such as "user alice, default client id".
@@ -37,6 +49,7 @@ public record QuotaEntity(Part user, Part clientId) implements Comparable<QuotaE
         var parts = new ArrayList<String>();
         describe(user, "user").ifPresent(parts::add);
         describe(clientId, "client id").ifPresent(parts::add);
+        describe(ip, "IP address").ifPresent(parts::add);
         return String.join(", ", parts);
     }
 

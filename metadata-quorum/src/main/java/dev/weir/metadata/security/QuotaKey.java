@@ -15,10 +15,13 @@ public enum QuotaKey {
     PRODUCER_BYTE_RATE,
     /// Fetched bytes per second.
     CONSUMER_BYTE_RATE,
-    /// The time spent on requests, as a percentage of one thread (KIP-124). Not supported yet.
+    /// The time spent on requests, as a percentage of one thread (KIP-124).
     REQUEST_PERCENTAGE,
-    /// Created or deleted partitions per second (KIP-599). Not supported yet.
-    CONTROLLER_MUTATION_RATE;
+    /// Created or deleted partitions per second (KIP-599).
+    CONTROLLER_MUTATION_RATE,
+
+    /// New connections per second from an IP address (KIP-612).
+    CONNECTION_CREATION_RATE;
 
     /// Returns the key with the given [#configName].
     public static Optional<QuotaKey> ofConfigName(String name) {
@@ -28,5 +31,10 @@ public enum QuotaKey {
     /// Returns Kafka's name of the key, such as `producer_byte_rate`.
     public String configName() {
         return name().toLowerCase(Locale.ROOT);
+    }
+
+    /// Returns whether the limit is in bytes per second.
+    public boolean isByteRate() {
+        return this == PRODUCER_BYTE_RATE || this == CONSUMER_BYTE_RATE;
     }
 }

@@ -3,6 +3,7 @@ package dev.weir.metadata.security;
 
 import java.util.Collections;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// Validates new users, ACLs and quotas. Each method returns the first violation as a sentence for
@@ -12,6 +13,7 @@ public final class SecurityValidator {
     public static final int MAX_NAME_LENGTH = 255;
 
     private static final String ANONYMOUS = "anonymous";
+    private static final Pattern NODE_NAME = Pattern.compile("node-[0-9]+");
 
     private SecurityValidator() {}
 
@@ -28,12 +30,21 @@ public final class SecurityValidator {
                             + "' is reserved for clients without credentials, which have no"
                             + " permissions on a secure listener");
         }
+        if (isNodeName(name)) {
+            return Optional.of(
+                    "the user name '" + name + "' is reserved for a node; choose another name");
+        }
         if (name.equals(Acl.WILDCARD)) {
             return Optional.of("'*' is not a user name; in an ACL, User:* stands for all users");
         }
         return name.equals(name.strip())
                 ? Optional.empty()
                 : Optional.of("the user name '" + name + "' begins or ends with white space");
+    }
+
+    /// Returns whether logs and the history would show a node under this name.
+    public static boolean isNodeName(String name) {
+        return NODE_NAME.matcher(name).matches();
     }
 
     /// Checks a change of verifiers, except against the user's current state.
@@ -53,6 +64,7 @@ public final class SecurityValidator {
     /// Checks an ACL. The caller must already have converted its host to the canonical form.
     public static Optional<String> acl(Acl acl) {
         return resource(acl)
+                .or(() -> operation(acl))
                 .or(() -> principal(acl.principal()))
                 .or(() -> name("host", acl.host()));
     }
@@ -70,19 +82,20 @@ public final class SecurityValidator {
     /// Checks a change of quotas.
     public static Optional<String> quotaChange(QuotaChange change) {
         var entity = change.entity();
-        if (entity.user() instanceof QuotaEntity.Absent
-                && entity.clientId() instanceof QuotaEntity.Absent) {
-            return Optional.of("a quota needs a user, a client id, or both");
+        boolean hasIp = !(entity.ip() instanceof QuotaEntity.Absent);
+        if (entity.equals(QuotaEntity.ofIp(entity.ip())) != hasIp) {
+            return Optional.of(
+                    "a quota needs a user, a client id, or both; or else only an IP address");
         }
         var violation =
                 quotaName("user name", entity.user())
-                        .or(() -> quotaName("client id", entity.clientId()));
+                        .or(() -> quotaName("client id", entity.clientId()))
+                        .or(() -> quotaName("IP address", entity.ip()));
         for (var entry : change.values().entrySet()) {
+            var key = entry.getKey();
             violation =
                     violation.or(
-                            () ->
-                                    entry.getValue()
-                                            .flatMap(value -> quotaValue(entry.getKey(), value)));
+                            () -> entry.getValue().flatMap(value -> quotaValue(key, value, hasIp)));
         }
         return violation;
     }
@@ -151,6 +164,21 @@ public final class SecurityValidator {
         return Optional.empty();
     }
 
+    private static Optional<String> operation(Acl acl) {
+        var type = acl.resourceType();
+        if (acl.operation() == AclOperation.OPERATE && type != AclResourceType.CLUSTER) {
+            return Optional.of("OPERATE applies only to the cluster, not to " + type);
+        }
+        return acl.operation() == AclOperation.GRANT
+                        && type != AclResourceType.TOPIC
+                        && type != AclResourceType.GROUP
+                        && type != AclResourceType.TRANSACTIONAL_ID
+                ? Optional.of(
+                        "GRANT applies only to topics, groups and transactional ids, not to "
+                                + type)
+                : Optional.empty();
+    }
+
     private static boolean isTopicCharacter(int c) {
         return c < 128 && (Character.isLetterOrDigit(c) || c == '.' || c == '_' || c == '-');
     }
@@ -175,12 +203,13 @@ public final class SecurityValidator {
         return part instanceof QuotaEntity.Named(var name) ? name(noun, name) : Optional.empty();
     }
 
-    private static Optional<String> quotaValue(QuotaKey key, double value) {
-        if (key != QuotaKey.PRODUCER_BYTE_RATE && key != QuotaKey.CONSUMER_BYTE_RATE) {
+    private static Optional<String> quotaValue(QuotaKey key, double value, boolean hasIp) {
+        if (hasIp != (key == QuotaKey.CONNECTION_CREATION_RATE)) {
             return Optional.of(
-                    "Weir does not enforce "
-                            + key.configName()
-                            + "; use producer_byte_rate or consumer_byte_rate");
+                    key.configName()
+                            + (hasIp
+                                    ? " applies only to users and client ids"
+                                    : " applies only to IP addresses"));
         }
         if (!Double.isFinite(value) || value <= 0) {
             return Optional.of(
@@ -189,10 +218,13 @@ public final class SecurityValidator {
                             + value
                             + "; delete the quota to remove the limit");
         }
+        if (key == QuotaKey.REQUEST_PERCENTAGE || key == QuotaKey.CONTROLLER_MUTATION_RATE) {
+            return Optional.empty();
+        }
         return value != Math.rint(value) || value > (double) Long.MAX_VALUE
                 ? Optional.of(
                         key.configName()
-                                + " must be a whole number of bytes below 2^63, but is "
+                                + " must be a whole number below 2^63, but is "
                                 + value)
                 : Optional.empty();
     }

@@ -2,6 +2,7 @@
 package dev.weir.metadata.image;
 
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ApplyResult.Applied;
@@ -124,7 +125,7 @@ final class RandomMetadataLog {
                 new QuotaEntity.Part[] {
                     QuotaEntity.ABSENT, QuotaEntity.DEFAULT, new QuotaEntity.Named(user)
                 };
-        var entity = new QuotaEntity(any(parts), any(parts));
+        var entity = new QuotaEntity(any(parts), any(parts), any(parts));
         var acl =
                 new Acl(
                         any(AclResourceType.values()),
@@ -135,7 +136,11 @@ final class RandomMetadataLog {
                         any(AclOperation.values()),
                         any(AclPermission.values()));
         var bytes = new byte[] {(byte) random.nextInt()};
-        return switch (random.nextInt(4)) {
+        return switch (random.nextInt(5)) {
+            case 4 ->
+                    base.blockedUsers().contains(user)
+                            ? new SecurityRecord.UserUnblocked(user)
+                            : new SecurityRecord.UserBlocked(user);
             case 0 ->
                     base.credential(user, algorithm).isPresent() && random.nextBoolean()
                             ? new SecurityRecord.CredentialRemoved(user, algorithm)
@@ -171,7 +176,8 @@ final class RandomMetadataLog {
     private List<MetadataRecord> createTopic() {
         var topicId = new UUID(random.nextLong(), random.nextLong());
         var records = new ArrayList<MetadataRecord>();
-        records.add(new TopicCreated(topicId, "topic" + names++));
+        var owner = names % 2 == 0 ? ResourceOwner.user("anna") : ResourceOwner.UNKNOWN;
+        records.add(new TopicCreated(topicId, "topic" + names++, owner));
         for (var partition = 0; partition <= random.nextInt(3); partition++) {
             records.add(new PartitionCreated(topicId, partition, state()));
         }

@@ -110,6 +110,11 @@ public final class MetadataRecordSamples {
                         12.5),
                 new SecurityRecord.QuotaRemoved(
                         new QuotaEntity(QuotaEntity.ABSENT, new QuotaEntity.Named("app")),
-                        QuotaKey.CONSUMER_BYTE_RATE));
+                        QuotaKey.CONSUMER_BYTE_RATE),
+                new SecurityRecord.QuotaRemoved(
+                        QuotaEntity.ofIp(new QuotaEntity.Named("10.0.0.1")),
+                        QuotaKey.CONNECTION_CREATION_RATE),
+                new SecurityRecord.UserBlocked("alice"),
+                new SecurityRecord.UserUnblocked("bob"));
     }
 }

@@ -3,6 +3,7 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.IsrMember;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.StableConstants;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.ConfigScope;
@@ -51,6 +52,7 @@ public sealed interface ControllerCommand {
             case AlterTopic alter -> alter.validateOnly();
             case AlterConfigs alter -> alter.validateOnly();
             case SecurityCommand.CreateAcls _, SecurityCommand.AlterQuotas _ -> true;
+            case SecurityCommand.AlterBlockedUsers _ -> true;
             case SecurityCommand.AlterUsers(var changes) ->
                     changes.stream().allMatch(UserChange::isIdempotent);
             case Attributed(var command, _) -> command.isIdempotent();
@@ -97,7 +99,20 @@ public sealed interface ControllerCommand {
             case ReportFaultyReplicas command -> Optional.of(command.nodeId());
             case ReportFileConfigs command -> Optional.of(command.nodeId());
             case ReportFailedDirectory command -> Optional.of(command.nodeId());
-            default -> Optional.empty();
+            case CreateTopic _,
+                    DeleteTopic _,
+                    AlterTopic _,
+                    AlterConfigs _,
+                    GetRegistration _,
+                    UnregisterBroker _,
+                    ElectLeaders _,
+                    DeleteRecords _,
+                    AlterReassignments _,
+                    ChangeMembership _,
+                    FinalizeUpgrade _,
+                    SecurityCommand _,
+                    VoterCommand _ ->
+                    Optional.empty();
         };
     }
 
@@ -121,6 +136,8 @@ public sealed interface ControllerCommand {
     /// @param replicaAssignment the node ids of each partition's replicas, with the preferred
     ///   leader first; empty to let the controller place them. The counts must be empty or match
     ///   it.
+    /// @param owner pays for the topic's replicas. It must be [ResourceOwner#UNKNOWN] below feature
+    ///   level 6, because an older controller rejects the field
     record CreateTopic(
             UUID topicId,
             String name,
@@ -129,8 +146,31 @@ public sealed interface ControllerCommand {
             SortedMap<String, String> configs,
             boolean validateOnly,
             boolean isInternal,
-            List<List<Integer>> replicaAssignment)
+            List<List<Integer>> replicaAssignment,
+            ResourceOwner owner)
             implements ControllerCommand {
+
+        /// Creates a command without a known owner.
+        public CreateTopic(
+                UUID topicId,
+                String name,
+                OptionalInt partitions,
+                OptionalInt replicationFactor,
+                SortedMap<String, String> configs,
+                boolean validateOnly,
+                boolean isInternal,
+                List<List<Integer>> replicaAssignment) {
+            this(
+                    topicId,
+                    name,
+                    partitions,
+                    replicationFactor,
+                    configs,
+                    validateOnly,
+                    isInternal,
+                    replicaAssignment,
+                    ResourceOwner.UNKNOWN);
+        }
 
         /// Creates a command that lets the controller place the replicas.
         public CreateTopic(
@@ -167,13 +207,32 @@ public sealed interface ControllerCommand {
     ///   anything
     /// @param replicaAssignment the node ids of each added partition's replicas, with the preferred
     ///   leader first; empty to let the controller place them
+    /// @param requester the caller, with the same restriction as the owner of [CreateTopic]
     record AlterTopic(
             TopicRef topic,
             OptionalInt totalPartitions,
             SortedMap<String, Optional<String>> changes,
             boolean validateOnly,
-            List<List<Integer>> replicaAssignment)
-            implements ControllerCommand {}
+            List<List<Integer>> replicaAssignment,
+            ResourceOwner requester)
+            implements ControllerCommand {
+
+        /// Creates a command without a known requester.
+        public AlterTopic(
+                TopicRef topic,
+                OptionalInt totalPartitions,
+                SortedMap<String, Optional<String>> changes,
+                boolean validateOnly,
+                List<List<Integer>> replicaAssignment) {
+            this(
+                    topic,
+                    totalPartitions,
+                    changes,
+                    validateOnly,
+                    replicaAssignment,
+                    ResourceOwner.UNKNOWN);
+        }
+    }
 
     /// Atomically changes dynamic configuration. The result is [CommandResult.Done].
     ///
@@ -442,6 +501,11 @@ public sealed interface ControllerCommand {
 
         /// Changes the password verifiers of users. The result is [CommandResult.ItemResults].
         record AlterUsers(List<UserChange> changes) implements SecurityCommand {}
+
+        /// Blocks users, or removes their blocks. A user that is already in that state succeeds.
+        /// The result is [CommandResult.ItemResults].
+        record AlterBlockedUsers(List<String> users, boolean isBlocked)
+                implements SecurityCommand {}
 
         /// Creates ACLs. One that exists already succeeds. The result is
         /// [CommandResult.ItemResults].

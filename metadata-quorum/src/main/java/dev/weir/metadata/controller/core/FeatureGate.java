@@ -2,6 +2,9 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.security.AclOperation;
+import dev.weir.metadata.security.QuotaChange;
 
 import java.util.Optional;
 
@@ -22,6 +25,30 @@ public final class FeatureGate {
                                 CommandRejection.Code.FEATURE_LEVEL_TOO_LOW,
                                 "%s needs feature level %d, but the cluster is at level %d; upgrade all nodes and run 'weir cluster upgrade --finalize'"
                                         .formatted(feature, level, image.featureLevel())));
+    }
+
+    /// Returns a rejection if the cluster cannot store blocked users yet.
+    public static Optional<CommandRejection> requireForBlocks(ClusterImage image) {
+        return require(image, FeatureLevelSet.CLIENT_ISOLATION_LEVEL, "blocking users");
+    }
+
+    /// Returns a rejection if the change sets a quota that the cluster cannot enforce yet.
+    public static Optional<CommandRejection> requireForQuota(
+            ClusterImage image, QuotaChange change) {
+        return change.setsOtherThanByteRate()
+                ? require(
+                        image,
+                        FeatureLevelSet.CLIENT_ISOLATION_LEVEL,
+                        "a quota for requests, partition changes or connections")
+                : Optional.empty();
+    }
+
+    /// Returns a rejection if some nodes may be unable to read an ACL with this operation.
+    public static Optional<CommandRejection> require(ClusterImage image, AclOperation operation) {
+        return operation.isExtension()
+                ? require(
+                        image, FeatureLevelSet.CLIENT_ISOLATION_LEVEL, "the operation " + operation)
+                : Optional.empty();
     }
 
     /// Returns a rejection if a registered broker, running or down, does not support `level`.

@@ -47,11 +47,28 @@ final class SecurityDecider {
         return switch (command) {
             case SecurityCommand.AlterUsers(var changes) ->
                     decider.each(changes, SecurityCommand.MAX_ITEMS, decider::alterUser, false);
+            case SecurityCommand.AlterBlockedUsers(var users, var isBlocked) ->
+                    decider.each(
+                            users,
+                            SecurityCommand.MAX_ITEMS,
+                            user -> isBlocked ? decider.block(user, image) : decider.unblock(user),
+                            false);
             case SecurityCommand.CreateAcls(var acls) ->
-                    decider.each(acls, SecurityCommand.MAX_ACLS, decider::createAcl, false);
+                    decider.each(
+                            acls,
+                            SecurityCommand.MAX_ACLS,
+                            acl ->
+                                    FeatureGate.require(image, acl.operation())
+                                            .or(() -> decider.createAcl(acl)),
+                            false);
             case SecurityCommand.AlterQuotas(var changes, var validateOnly) ->
                     decider.each(
-                            changes, SecurityCommand.MAX_ITEMS, decider::alterQuota, validateOnly);
+                            changes,
+                            SecurityCommand.MAX_ITEMS,
+                            change ->
+                                    FeatureGate.requireForQuota(image, change)
+                                            .or(() -> decider.alterQuota(change)),
+                            validateOnly);
             case SecurityCommand.DeleteAcls(var filters) -> decider.deleteAcls(filters);
         };
     }
@@ -105,6 +122,15 @@ final class SecurityDecider {
         if (change.kind() == UserChange.Kind.REPLACE && current.isEmpty()) {
             return reject(Code.UNKNOWN_USER, user + " does not exist");
         }
+        if (!change.expectedSalt().isEmpty()
+                && !current.equals(change.set())
+                && current.values().stream()
+                        .map(UserChange::saltOf)
+                        .noneMatch(change.expectedSalt()::equals)) {
+            return reject(
+                    Code.INVALID_SECURITY_CHANGE,
+                    "the password of " + user + " has just been changed by another request");
+        }
         for (var algorithm : change.remove()) {
             if (!current.containsKey(algorithm)) {
                 return reject(
@@ -115,6 +141,27 @@ final class SecurityDecider {
         return current.isEmpty()
                 ? checkCapacity(security.credentials().size(), "users")
                 : Optional.empty();
+    }
+
+    private Optional<CommandRejection> block(String user, ClusterImage image) {
+        if (security.blockedUsers().contains(user)) {
+            return Optional.empty();
+        }
+        var rejection =
+                FeatureGate.requireForBlocks(image)
+                        .or(() -> invalid(SecurityValidator.userName(user)))
+                        .or(() -> checkCapacity(security.blockedUsers().size(), "blocked users"));
+        if (rejection.isEmpty()) {
+            write(new SecurityRecord.UserBlocked(user));
+        }
+        return rejection;
+    }
+
+    private Optional<CommandRejection> unblock(String user) {
+        if (security.blockedUsers().contains(user)) {
+            write(new SecurityRecord.UserUnblocked(user));
+        }
+        return Optional.empty();
     }
 
     private Optional<CommandRejection> createAcl(Acl acl) {

@@ -209,6 +209,8 @@ public final class CommandCodec {
             case CREATE_ACLS -> SecurityCommandCodec.createAcls(message.getCreateAcls());
             case DELETE_ACLS -> SecurityCommandCodec.deleteAcls(message.getDeleteAcls());
             case ALTER_QUOTAS -> SecurityCommandCodec.alterQuotas(message.getAlterQuotas());
+            case ALTER_BLOCKED_USERS ->
+                    SecurityCommandCodec.alterBlockedUsers(message.getAlterBlockedUsers());
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the command is empty");
         };
     }

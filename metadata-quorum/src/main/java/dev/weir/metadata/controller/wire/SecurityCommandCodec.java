@@ -14,6 +14,7 @@ import dev.weir.metadata.security.ScramVerifier;
 import dev.weir.metadata.security.UserChange;
 import dev.weir.metadata.v1.AclEntries;
 import dev.weir.metadata.v1.AclEntryFilter;
+import dev.weir.metadata.v1.AlterBlockedUsers;
 import dev.weir.metadata.v1.AlterQuota;
 import dev.weir.metadata.v1.AlterQuotas;
 import dev.weir.metadata.v1.AlterUser;
@@ -21,6 +22,7 @@ import dev.weir.metadata.v1.AlterUsers;
 import dev.weir.metadata.v1.Command;
 import dev.weir.metadata.v1.DeleteAcls;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -39,6 +41,11 @@ final class SecurityCommandCodec {
                                             changes.stream()
                                                     .map(SecurityCommandCodec::userMessage)
                                                     .toList()));
+            case SecurityCommand.AlterBlockedUsers(var users, var isBlocked) ->
+                    message.setAlterBlockedUsers(
+                            AlterBlockedUsers.newBuilder()
+                                    .addAllUsers(users)
+                                    .setBlocked(isBlocked));
             case SecurityCommand.CreateAcls(var acls) ->
                     message.setCreateAcls(
                             AclEntries.newBuilder()
@@ -69,6 +76,11 @@ final class SecurityCommandCodec {
                 message.getChangesList().stream().map(SecurityCommandCodec::userChange).toList());
     }
 
+    static SecurityCommand alterBlockedUsers(AlterBlockedUsers message) {
+        return new SecurityCommand.AlterBlockedUsers(
+                List.copyOf(message.getUsersList()), message.getBlocked());
+    }
+
     static SecurityCommand createAcls(AclEntries message) {
         return new SecurityCommand.CreateAcls(
                 message.getAclsList().stream().map(SecurityProtoConverter::acl).toList());
@@ -87,6 +99,7 @@ final class SecurityCommandCodec {
 
     private static AlterUser userMessage(UserChange change) {
         var message = AlterUser.newBuilder().setUser(change.user()).setKind(change.kind().name());
+        message.setExpectedSalt(change.expectedSalt());
         change.set()
                 .forEach(
                         (algorithm, verifier) ->
@@ -105,7 +118,11 @@ final class SecurityCommandCodec {
         var remove = new TreeSet<ScramAlgorithm>();
         message.getRemoveList().forEach(name -> remove.add(ScramAlgorithm.valueOf(name)));
         return new UserChange(
-                message.getUser(), UserChange.Kind.valueOf(message.getKind()), set, remove);
+                message.getUser(),
+                UserChange.Kind.valueOf(message.getKind()),
+                set,
+                remove,
+                message.getExpectedSalt());
     }
 
     private static AclEntryFilter filterMessage(AclFilter filter) {

@@ -114,6 +114,42 @@ class SecurityDeciderTest {
     }
 
     @Test
+    void grantNeedsFeatureLevel6() {
+        var grant =
+                new Acl(
+                        AclResourceType.TOPIC,
+                        AclPatternType.PREFIXED,
+                        "team-",
+                        "User:alice",
+                        "*",
+                        AclOperation.GRANT,
+                        AclPermission.ALLOW);
+        var command = new SecurityCommand.CreateAcls(List.of(grant));
+
+        assertThat(outcomes(command).getFirst()).contains("feature level 6");
+        image = atLevel(FeatureLevelSet.CLIENT_ISOLATION_LEVEL);
+        var _ = outcomes(command);
+        assertThat(image.security().acls()).containsExactly(grant);
+    }
+
+    @Test
+    void changeThatDependsOnAReplacedPasswordIsRejected() {
+        var algorithm = ScramAlgorithm.SHA_256;
+        var first = user("alice", UserChange.Kind.CREATE, 1, algorithm);
+        var _ = outcome(first);
+        var _ = outcome(user("alice", UserChange.Kind.REPLACE, 2, algorithm));
+        var late =
+                new UserChange(
+                        "alice",
+                        UserChange.Kind.REPLACE,
+                        user("alice", UserChange.Kind.REPLACE, 3, algorithm).set(),
+                        new TreeSet<>(),
+                        UserChange.saltOf(first.set().firstEntry().getValue()));
+
+        assertThat(outcome(late)).contains("has just been changed");
+    }
+
+    @Test
     void rejectsChangesBelowFeatureLevel4() {
         var decision =
                 SecurityDecider.decide(
@@ -283,7 +319,35 @@ class SecurityDeciderTest {
     }
 
     @Test
+    void blocksAndFurtherQuotasNeedTheirFeatureLevel() {
+        var block = new SecurityCommand.AlterBlockedUsers(List.of("alice"), true);
+        var quotas =
+                new SecurityCommand.AlterQuotas(
+                        List.of(
+                                quota(ALICE, Optional.of(0.5), QuotaKey.REQUEST_PERCENTAGE),
+                                quota(ALICE, Optional.of(0.5), QuotaKey.CONTROLLER_MUTATION_RATE),
+                                quota(
+                                        QuotaEntity.ofIp(QuotaEntity.DEFAULT),
+                                        Optional.of(5.0),
+                                        QuotaKey.CONNECTION_CREATION_RATE)),
+                        false);
+        assertThat(outcomes(block)).allMatch(each -> each.startsWith("FEATURE_LEVEL_TOO_LOW"));
+        assertThat(outcomes(quotas)).allMatch(each -> each.startsWith("FEATURE_LEVEL_TOO_LOW"));
+
+        image = atLevel(FeatureLevelSet.CLIENT_ISOLATION_LEVEL);
+
+        assertThat(outcomes(quotas)).containsOnly("");
+        assertThat(outcomes(block)).containsOnly("");
+        assertThat(records).containsExactly(new SecurityRecord.UserBlocked("alice"));
+        assertThat(outcomes(block)).containsOnly("");
+        assertThat(records).isEmpty();
+        apply(new SecurityCommand.AlterBlockedUsers(List.of("alice", "bob"), false));
+        assertThat(records).containsExactly(new SecurityRecord.UserUnblocked("alice"));
+    }
+
+    @Test
     void largestCommandsFitIntoOneBatch() {
+        image = atLevel(FeatureLevelSet.CLIENT_ISOLATION_LEVEL);
         IntFunction<String> name =
                 i -> "€".repeat(SecurityValidator.MAX_NAME_LENGTH - 1) + (char) (0x4e00 + i);
         var commands =
@@ -321,7 +385,9 @@ class SecurityDeciderTest {
                                                                         name.apply(i))),
                                                         Optional.of(1.0),
                                                         QuotaKey.PRODUCER_BYTE_RATE,
-                                                        QuotaKey.CONSUMER_BYTE_RATE)),
+                                                        QuotaKey.CONSUMER_BYTE_RATE,
+                                                        QuotaKey.REQUEST_PERCENTAGE,
+                                                        QuotaKey.CONTROLLER_MUTATION_RATE)),
                                 false));
         var author = new MetadataChangeAuthor(name.apply(0), name.apply(0), name.apply(0));
 
