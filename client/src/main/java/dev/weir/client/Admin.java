@@ -50,6 +50,8 @@ import dev.weir.api.v1.HistoryEntry;
 import dev.weir.api.v1.ListAuditEventsRequest;
 import dev.weir.api.v1.ListAuditEventsResponse;
 import dev.weir.api.v1.ListChangesRequest;
+import dev.weir.api.v1.ListConnectionsRequest;
+import dev.weir.api.v1.ListConnectionsResponse;
 import dev.weir.api.v1.ListGroupsRequest;
 import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.ListTransactionsRequest;
@@ -489,6 +491,13 @@ public final class Admin {
                         ClusterStatusServiceGrpc::newBlockingStub,
                         stub -> stub.describeNodes(DescribeNodesRequest.getDefaultInstance()))
                 .getNodesList();
+    }
+
+    /// Returns the open client connections of all nodes that match the request, oldest first. The
+    /// response names the nodes that did not respond. Requires `DESCRIBE` on the cluster.
+    public ListConnectionsResponse listConnections(ListConnectionsRequest request) {
+        return rpc.query(
+                ClusterStatusServiceGrpc::newBlockingStub, stub -> stub.listConnections(request));
     }
 
     /// Raises the cluster's feature level after a rolling upgrade. **This cannot be undone:**

@@ -4,6 +4,8 @@ package dev.weir.client;
 import dev.weir.api.v1.AclBinding;
 import dev.weir.api.v1.AclBindingFilter;
 import dev.weir.api.v1.AlterQuotasRequest;
+import dev.weir.api.v1.BlockUsersRequest;
+import dev.weir.api.v1.BlockUsersResponse;
 import dev.weir.api.v1.CreateAclsRequest;
 import dev.weir.api.v1.CreateAclsResponse;
 import dev.weir.api.v1.CreateUserRequest;
@@ -15,6 +17,8 @@ import dev.weir.api.v1.DeleteUserResponse;
 import dev.weir.api.v1.EntityQuotas;
 import dev.weir.api.v1.ListAclsRequest;
 import dev.weir.api.v1.ListAclsResponse;
+import dev.weir.api.v1.ListBlockedUsersRequest;
+import dev.weir.api.v1.ListBlockedUsersResponse;
 import dev.weir.api.v1.ListQuotasRequest;
 import dev.weir.api.v1.ListQuotasResponse;
 import dev.weir.api.v1.ListUsersRequest;
@@ -24,6 +28,7 @@ import dev.weir.api.v1.SecurityServiceGrpc;
 import dev.weir.api.v1.SecurityServiceGrpc.SecurityServiceBlockingStub;
 import dev.weir.api.v1.SetPasswordRequest;
 import dev.weir.api.v1.SetPasswordResponse;
+import dev.weir.api.v1.UnblockUsersRequest;
 import dev.weir.api.v1.UserDescription;
 import dev.weir.api.v1.WhoAmIRequest;
 import dev.weir.api.v1.WhoAmIResponse;
@@ -69,6 +74,22 @@ public final class SecurityAdmin {
         return repeatable(stub -> stub.setPassword(request));
     }
 
+    /// Replaces the password of the user as which this client is logged in. It needs no permission.
+    /// Logins with the old password end, including this client's.
+    ///
+    /// @throws ClientException.Rejected with `ACL_DENIED` if `name` is another user or
+    ///   `currentPassword` is wrong
+    public SetPasswordResponse changeOwnPassword(
+            String name, String currentPassword, String newPassword) {
+        var request =
+                SetPasswordRequest.newBuilder()
+                        .setName(name)
+                        .setCurrentPassword(currentPassword)
+                        .setPassword(newPassword)
+                        .build();
+        return once(stub -> stub.setPassword(request));
+    }
+
     /// Deletes a user's password. Its ACLs and quotas remain.
     ///
     /// @throws ClientException.Rejected with `UNKNOWN_USER`
@@ -84,6 +105,34 @@ public final class SecurityAdmin {
                         stub.listUsers(ListUsersRequest.newBuilder().setPageToken(token).build()),
                 ListUsersResponse::getUsersList,
                 ListUsersResponse::getNextPageToken);
+    }
+
+    /// Blocks users, whatever credentials they have. Every node closes their connections and
+    /// refuses their logins. A block never applies to a super user.
+    ///
+    /// @param names 1 to 10,000 names, without that of the caller
+    /// @throws ClientException.Rejected with `INVALID_REQUEST`
+    public BlockUsersResponse blockUsers(Collection<String> names) {
+        var request = BlockUsersRequest.newBuilder().addAllNames(names).build();
+        return repeatable(stub -> stub.blockUsers(request));
+    }
+
+    /// Removes the blocks of users. Succeeds also for a user that is not blocked.
+    ///
+    /// @param names 1 to 10,000 names
+    public void unblockUsers(Collection<String> names) {
+        var request = UnblockUsersRequest.newBuilder().addAllNames(names).build();
+        repeatable(stub -> stub.unblockUsers(request));
+    }
+
+    /// Returns the names of the blocked users, sorted.
+    public List<String> listBlockedUsers() {
+        return allPages(
+                (stub, token) ->
+                        stub.listBlockedUsers(
+                                ListBlockedUsersRequest.newBuilder().setPageToken(token).build()),
+                ListBlockedUsersResponse::getNamesList,
+                ListBlockedUsersResponse::getNextPageToken);
     }
 
     /// Creates the ACLs that do not exist yet. A request with an invalid ACL changes nothing.

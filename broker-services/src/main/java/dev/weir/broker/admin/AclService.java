@@ -4,6 +4,7 @@ package dev.weir.broker.admin;
 import dev.weir.broker.admin.SecurityCommandSubmitter.ItemType;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.CertificateUserMapper;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
@@ -12,7 +13,6 @@ import dev.weir.metadata.security.AclFilter;
 import dev.weir.metadata.security.AclPermission;
 import dev.weir.metadata.security.SecurityValidator;
 
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -23,17 +23,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
 /// Creates, deletes and lists ACLs. Changes require `ALTER` on the cluster and lists `DESCRIBE`, as
-/// in Kafka. A change completes when this node has applied it. Thread-safe.
+/// in Kafka. A caller with `GRANT` instead is limited by [AclAuthority]. A change completes when
+/// this node has applied it. Thread-safe.
 ///
 /// Every method throws [ApiException] if it rejects the whole request. A large request takes
 /// several metadata batches. ACLs that deny are created first and deleted last, so the steps in
 /// between permit nothing that is forbidden both before and after.
 public final class AclService {
-    private static final ItemType<Acl> ACLS =
-            new ItemType<>(
-                    acl -> SecurityValidator.acl(acl).or(() -> checkHost(acl.host())),
-                    Comparator.comparing(acl -> acl.permission() == AclPermission.ALLOW),
-                    SecurityCommand.MAX_ACLS);
     private static final ItemType<AclFilter> FILTERS =
             new ItemType<>(
                     SecurityValidator::filter,
@@ -43,6 +39,7 @@ public final class AclService {
 
     private final AccessControl access;
     private final SecurityCommandSubmitter commands;
+    private final CertificateUserMapper certificates;
 
     /// The result of deleting ACLs.
     ///
@@ -50,7 +47,11 @@ public final class AclService {
     /// @param outcomes the error of each filter
     public record Deletion(List<List<Acl>> deleted, ItemOutcomes outcomes) {}
 
-    AclService(AccessControl access, SecurityCommandSubmitter commands) {
+    AclService(
+            AccessControl access,
+            SecurityCommandSubmitter commands,
+            CertificateUserMapper certificates) {
+        this.certificates = certificates;
         this.access = access;
         this.commands = commands;
     }
@@ -58,23 +59,44 @@ public final class AclService {
     /// Creates the valid ACLs, and reports `INVALID_REQUEST` for the others. An ACL that exists
     /// already succeeds. Hosts are stored in canonical form.
     public CompletionStage<ItemOutcomes> create(List<Acl> acls, RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        var authority = authority(Operation.ALTER, caller);
         var canonical = acls.stream().map(acl -> acl.withHost(canonicalHost(acl.host()))).toList();
-        return commands.submitAll(canonical, ACLS, SecurityCommand.CreateAcls::new, caller);
+        authority.requireCreatable(canonical);
+        commands.requireSupported(acls.stream().map(Acl::operation));
+        return commands.submitAll(canonical, aclType(), SecurityCommand.CreateAcls::new, caller);
     }
 
     /// Like [#create], but changes nothing if an ACL is invalid. Returns the metadata offset.
     public CompletionStage<Long> createAll(List<Acl> acls, RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
-        ACLS.requireValid(acls, "acls");
+        var _ = authority(Operation.ALTER, caller);
+        aclType().requireValid(acls, "acls");
         return create(acls, caller).thenApply(ItemOutcomes::requireSuccess);
     }
 
     /// Deletes the ACLs that match any valid filter, and reports `INVALID_REQUEST` for the others.
     public CompletionStage<Deletion> delete(List<AclFilter> requested, RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        var authority = authority(Operation.ALTER, caller);
         commands.requireSubmittable(requested.size());
+        commands.requireSupported(requested.stream().flatMap(each -> each.operation().stream()));
         var filters = requested.stream().map(AclService::canonical).toList();
+        var restricted = authority.restrict(filters);
+        var deletion = deleteByFilters(restricted, caller);
+        return restricted.equals(filters)
+                ? deletion
+                : deletion.thenApply(done -> byRequestedFilter(filters, done));
+    }
+
+    private static Deletion byRequestedFilter(List<AclFilter> filters, Deletion done) {
+        var deleted = done.deleted().stream().flatMap(List::stream).toList();
+        return new Deletion(
+                filters.stream()
+                        .map(filter -> deleted.stream().filter(filter::matches).toList())
+                        .toList(),
+                new ItemOutcomes(FILTERS.validate(filters), done.outcomes().metadataOffset()));
+    }
+
+    private CompletionStage<Deletion> deleteByFilters(
+            List<AclFilter> filters, RequestContext caller) {
         var errors = FILTERS.validate(filters);
         var matches = new ArrayList<List<Acl>>(Collections.nCopies(filters.size(), List.of()));
         CompletionStage<Long> offset = CompletableFuture.completedStage(commands.image().offset());
@@ -104,7 +126,7 @@ public final class AclService {
 
     /// Like [#delete], but changes nothing if a filter is invalid.
     public CompletionStage<Deletion> deleteAll(List<AclFilter> filters, RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        var _ = authority(Operation.ALTER, caller);
         FILTERS.requireValid(filters, "filters");
         return delete(filters, caller);
     }
@@ -113,10 +135,34 @@ public final class AclService {
     ///
     /// @param after the ACL after which the list begins; it need not exist
     public Stream<Acl> list(AclFilter filter, Optional<Acl> after, RequestContext caller) {
-        access.requireCluster(caller, Operation.DESCRIBE);
+        var authority = authority(Operation.DESCRIBE, caller);
         var acls = commands.image().security().acls();
         return after.map(last -> acls.tailSet(last, false)).orElse(acls).stream()
-                .filter(canonical(filter)::matches);
+                .filter(canonical(filter)::matches)
+                .filter(authority::shows);
+    }
+
+    private AclAuthority authority(Operation onCluster, RequestContext caller) {
+        return AclAuthority.require(access, caller, onCluster, commands.image().security().acls());
+    }
+
+    private ItemType<Acl> aclType() {
+        return new ItemType<>(
+                acl ->
+                        SecurityValidator.acl(acl)
+                                .or(() -> checkHost(acl.host()))
+                                .or(() -> checkDistinguishedName(acl.principal())),
+                Comparator.comparing(acl -> acl.permission() == AclPermission.ALLOW),
+                SecurityCommand.MAX_ACLS);
+    }
+
+    /// Kafka's principal of a certificate is its subject. An ACL that was written for that would
+    /// silently have no effect, and Kafka's response has no place for a warning.
+    private Optional<String> checkDistinguishedName(String principal) {
+        var user = principal.substring(Acl.USER_PREFIX.length());
+        return user.contains("=") && commands.image().security().credentialsOf(user).isEmpty()
+                ? certificates.findMismatch(user)
+                : Optional.empty();
     }
 
     /// Repeats the command until nothing matches, and adds the ACLs to `deleted`.
@@ -138,31 +184,17 @@ public final class AclService {
 
     /// Returns an IP address in the form of [RequestContext#host], and any other text unchanged.
     private static String canonicalHost(String host) {
-        return parseAddress(host).map(InetAddress::getHostAddress).orElse(host);
+        return IpLiterals.canonical(host).orElse(host);
     }
 
     /// An ACL with any other host would never match, which is dangerous for one that denies.
     private static Optional<String> checkHost(String host) {
-        return host.equals(Acl.WILDCARD) || parseAddress(host).isPresent()
+        return host.equals(Acl.WILDCARD) || IpLiterals.canonical(host).isPresent()
                 ? Optional.empty()
                 : Optional.of(
                         "the host '"
                                 + host
                                 + "' must be one IP address or '*'; host names and address ranges"
                                 + " are not supported");
-    }
-
-    /// Parses without a name lookup. Rejects a zone, and the short and zero-padded forms of IPv4,
-    /// in which `10.1` is `10.0.0.1`.
-    private static Optional<InetAddress> parseAddress(String host) {
-        if (host.equals(Acl.WILDCARD) || host.contains("%")) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(InetAddress.ofLiteral(host))
-                    .filter(address -> host.contains(":") || address.getHostAddress().equals(host));
-        } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
     }
 }

@@ -3,10 +3,12 @@ package dev.weir.broker.admin;
 
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.CertificateUserMapper;
 
 /// Bundles the administrative services that the protocol adapters share.
 ///
@@ -16,6 +18,7 @@ import dev.weir.broker.security.AccessControl;
 /// @param voters changes the voters of the metadata quorum
 /// @param records deletes records
 /// @param users manages passwords
+/// @param blocks blocks users
 /// @param acls manages ACLs
 /// @param quotas manages client quotas
 public record AdminServices(
@@ -25,6 +28,7 @@ public record AdminServices(
         VoterChangeService voters,
         DeleteRecordsService records,
         UserService users,
+        UserBlockService blocks,
         AclService acls,
         QuotaService quotas) {
 
@@ -33,24 +37,27 @@ public record AdminServices(
     /// @param appliedOffset the metadata offset that this node's replicas have applied
     /// @param configs resolves the effective configuration on this node
     /// @param leaderOffsets fetches offsets from partition leaders
+    /// @param enforcer limits the rate of partition changes
     public static AdminServices of(
             MetadataSource metadata,
             AppliedOffsetTracker appliedOffset,
             AccessControl access,
             ApiLimits limits,
             EffectiveConfigs configs,
-            OffsetLookupService leaderOffsets) {
+            OffsetLookupService leaderOffsets,
+            QuotaEnforcer enforcer) {
         var submitter = new CommandSubmitter(metadata, appliedOffset);
         var security = new SecurityCommandSubmitter(submitter);
         return new AdminServices(
-                new TopicAdminService(metadata, access, limits, configs, submitter),
+                new TopicAdminService(metadata, access, limits, configs, submitter, enforcer, true),
                 new ConfigAdminService(metadata, access, configs, submitter),
                 new ClusterAdminService(metadata, access, submitter),
                 new VoterChangeService(metadata, access, submitter),
                 new DeleteRecordsService(
                         metadata, access, limits, configs, leaderOffsets, submitter),
                 new UserService(access, security, !configs.config().isOpen(Listener.CLIENT)),
-                new AclService(access, security),
+                new UserBlockService(access, security),
+                new AclService(access, security, CertificateUserMapper.of(configs.config())),
                 new QuotaService(access, security));
     }
 }

@@ -2,10 +2,13 @@
 package dev.weir.broker.admin;
 
 import dev.weir.broker.admin.SecurityCommandSubmitter.ItemType;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ControllerErrors;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
+import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.security.QuotaChange;
 import dev.weir.metadata.security.QuotaEntity;
 import dev.weir.metadata.security.QuotaKey;
@@ -23,7 +26,10 @@ import java.util.stream.Stream;
 /// Every method throws [ApiException] if it rejects the whole request.
 public final class QuotaService {
     private static final ItemType<QuotaChange> CHANGES =
-            new ItemType<>(SecurityValidator::quotaChange, (_, _) -> 0, SecurityCommand.MAX_ITEMS);
+            new ItemType<>(
+                    change -> SecurityValidator.quotaChange(change).or(() -> checkIp(change)),
+                    (_, _) -> 0,
+                    SecurityCommand.MAX_ITEMS);
 
     private final AccessControl access;
     private final SecurityCommandSubmitter commands;
@@ -40,8 +46,15 @@ public final class QuotaService {
     public CompletionStage<ItemOutcomes> alter(
             List<QuotaChange> changes, boolean validateOnly, RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER_CONFIGS);
+        // An outdated controller does not know these quotas, and could not name the cause.
+        for (var change : changes) {
+            var tooLow = FeatureGate.requireForQuota(commands.image(), change);
+            if (tooLow.isPresent()) {
+                throw new ApiException(ControllerErrors.of(tooLow.get()));
+            }
+        }
         return commands.submitAll(
-                changes,
+                changes.stream().map(QuotaService::canonical).toList(),
                 CHANGES,
                 part -> new SecurityCommand.AlterQuotas(part, validateOnly),
                 caller);
@@ -63,5 +76,29 @@ public final class QuotaService {
         var quotas = commands.image().security().quotas();
         return after.map(last -> quotas.tailMap(last, false)).orElse(quotas).entrySet().stream()
                 .map(entry -> new EntityLimits(entry.getKey(), entry.getValue()));
+    }
+
+    /// Returns the IP address of an entity in the form in which it is stored.
+    public static QuotaEntity.Part canonicalIp(QuotaEntity.Part ip) {
+        return ip instanceof QuotaEntity.Named(var text)
+                ? new QuotaEntity.Named(IpLiterals.canonical(text).orElse(text))
+                : ip;
+    }
+
+    private static QuotaChange canonical(QuotaChange change) {
+        var entity = change.entity();
+        return new QuotaChange(
+                new QuotaEntity(entity.user(), entity.clientId(), canonicalIp(entity.ip())),
+                change.values());
+    }
+
+    /// A quota for any other text would never apply.
+    private static Optional<String> checkIp(QuotaChange change) {
+        return change.entity().ip() instanceof QuotaEntity.Named(var text)
+                        && IpLiterals.canonical(text).isEmpty()
+                ? Optional.of(
+                        "'%s' must be one IP address; host names and ranges are not supported"
+                                .formatted(text))
+                : Optional.empty();
     }
 }

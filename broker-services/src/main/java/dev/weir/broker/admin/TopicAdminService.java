@@ -4,17 +4,20 @@ package dev.weir.broker.admin;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.TopicErrors;
 import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.TopicMetadata;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.controller.core.CommandResult.TopicCreatedOrAltered;
 import dev.weir.metadata.controller.core.CommandResult.TopicRemoved;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.List;
 import java.util.Map;
@@ -35,18 +38,31 @@ public final class TopicAdminService {
     private final ApiLimits limits;
     private final EffectiveConfigs configs;
     private final CommandSubmitter submitter;
+    private final QuotaEnforcer quotas;
+    private final boolean rejectsOverQuota;
 
     TopicAdminService(
             MetadataSource metadata,
             AccessControl access,
             ApiLimits limits,
             EffectiveConfigs configs,
-            CommandSubmitter submitter) {
+            CommandSubmitter submitter,
+            QuotaEnforcer quotas,
+            boolean rejectsOverQuota) {
         this.metadata = metadata;
         this.access = access;
         this.limits = limits;
         this.configs = configs;
         this.submitter = submitter;
+        this.quotas = quotas;
+        this.rejectsOverQuota = rejectsOverQuota;
+    }
+
+    /// Returns a service that counts changes against `controller_mutation_rate`, but rejects them
+    /// only if `isRejecting`. Otherwise the caller must delay the client's next change.
+    public TopicAdminService rejectingOverQuota(boolean isRejecting) {
+        return new TopicAdminService(
+                metadata, access, limits, configs, submitter, quotas, isRejecting);
     }
 
     /// A request to create a topic.
@@ -85,6 +101,10 @@ public final class TopicAdminService {
                 request.partitions.orElse(
                         assignment.isEmpty() ? configs.defaultPartitions() : assignment.size());
         limits.requirePartitions(Math.max(partitions, assignment.size()));
+        // Applications often create a topic just to learn that it exists.
+        if (!request.validateOnly && metadata.image().topics().topic(request.name).isEmpty()) {
+            quotas.admitMutation(partitions, rejectsOverQuota, caller);
+        }
         var command =
                 new ControllerCommand.CreateTopic(
                         UUID.randomUUID(),
@@ -96,7 +116,8 @@ public final class TopicAdminService {
                         new TreeMap<>(request.configs),
                         request.validateOnly,
                         false,
-                        assignment);
+                        assignment,
+                        ownerOf(caller));
         return submitter
                 .submit(command, TopicCreatedOrAltered.class, caller)
                 .thenApply(
@@ -112,9 +133,17 @@ public final class TopicAdminService {
                         });
     }
 
+    /// Returns no owner while an older node may be the controller, which would reject the command.
+    private ResourceOwner ownerOf(RequestContext caller) {
+        return metadata.image().featureLevel() >= FeatureLevelSet.CLIENT_ISOLATION_LEVEL
+                ? caller.owner()
+                : ResourceOwner.UNKNOWN;
+    }
+
     public CompletionStage<CommittedCommandResult<TopicRemoved>> delete(
             RequestedTopic key, RequestContext caller) {
         var topic = access.resolveTopic(metadata.image(), key, caller, Operation.DELETE);
+        quotas.admitMutation(topic.partitions().size(), rejectsOverQuota, caller);
         return submitter.submit(
                 new ControllerCommand.DeleteTopic(byId(topic)), TopicRemoved.class, caller);
     }
@@ -147,6 +176,9 @@ public final class TopicAdminService {
         if (partitions > 0 && TopicNameValidator.isInternal(topic.name())) {
             throw new ApiException(TopicErrors.internal(topic.name()));
         }
+        if (!request.validateOnly && partitions > 0) {
+            quotas.admitMutation(partitions - topic.partitions().size(), rejectsOverQuota, caller);
+        }
         var warnings =
                 partitions > topic.partitions().size()
                         ? List.of(
@@ -159,7 +191,8 @@ public final class TopicAdminService {
                         request.partitions,
                         request.configs,
                         request.validateOnly,
-                        request.replicaAssignment);
+                        request.replicaAssignment,
+                        ownerOf(caller));
         return submitter
                 .submit(command, TopicCreatedOrAltered.class, caller)
                 .thenApply(

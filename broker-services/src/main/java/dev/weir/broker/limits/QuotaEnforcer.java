@@ -19,6 +19,8 @@ import dev.weir.metadata.watch.ImageListener;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.math.BigDecimal;
+import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -27,8 +29,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.function.LongSupplier;
 
-/// Enforces client quotas (KIP-13, KIP-55) on one node, for all of its protocols, connections and
-/// threads together. Streams and connections use a [Throttle], and single calls use [#delay].
+/// Enforces client quotas (KIP-13, KIP-55, KIP-124, KIP-599, KIP-612) on one node, for all of its
+/// protocols, connections and threads together. Streams and connections use a [Throttle], and
+/// single calls use [#delay].
 ///
 /// Only requests that a client sent to this node count. Requests that were forwarded, or that are
 /// part of another request, have been charged where the client is connected.
@@ -41,6 +44,10 @@ public final class QuotaEnforcer implements ImageListener {
     private static final int MAX_BUCKETS = 10_000;
     private static final long LOG_INTERVAL_MS = 60_000;
     private static final int MAX_LOGGED_SCOPES = 1_000;
+
+    /// As in Kafka, `request_percentage` delays one request by at most this long, because it also
+    /// applies to heartbeats.
+    private static final long MAX_REQUEST_DELAY_MS = 1_000;
 
     /// Runs a task once after a delay, on another thread.
     public interface Scheduler {
@@ -92,6 +99,61 @@ public final class QuotaEnforcer implements ImageListener {
     /// Returns whether the cluster has any quota.
     public boolean isActive() {
         return isActive;
+    }
+
+    /// Returns whether the cluster has any quota with this key.
+    public boolean isActive(QuotaKey key) {
+        return rules.sets(key);
+    }
+
+    /// Counts a new connection against `connection_creation_rate`.
+    ///
+    /// @return false if it must be closed. It is not counted then, so a client that keeps trying
+    ///   still gets its rate
+    public boolean tryAdmitConnection(InetAddress address) {
+        if (!isActive(QuotaKey.CONNECTION_CREATION_RATE)) {
+            return true;
+        }
+        var host = address.getHostAddress();
+        int zone = host.indexOf('%');
+        var quota = rules.resolveAddress(zone < 0 ? host : host.substring(0, zone));
+        if (quota == null) {
+            return true;
+        }
+        synchronized (this) {
+            long nowMs = nowMs();
+            var bucket = buckets.bucket(quota, nowMs);
+            if (bucket.delayMs(nowMs) > 0) {
+                return false;
+            }
+            bucket.charge(1, nowMs);
+            return true;
+        }
+    }
+
+    /// Counts partitions that are about to be created or deleted against
+    /// `controller_mutation_rate`. A change of any size is admitted while there is no debt.
+    ///
+    /// @param mayReject false to admit the change in any case
+    /// @throws ApiException `QUOTA_EXCEEDED` if the change must not be made
+    public void admitMutation(int partitions, boolean mayReject, RequestContext caller) {
+        if (partitions <= 0 || !isActive(QuotaKey.CONTROLLER_MUTATION_RATE)) {
+            return;
+        }
+        var throttle = throttle(QuotaKey.CONTROLLER_MUTATION_RATE, caller, caller.clientId());
+        if (mayReject && throttle.delayMs() > 0) {
+            throw new ApiException(throttle.exceededError());
+        }
+        throttle.charge(partitions);
+    }
+
+    /// Runs a part of a request on this thread, and counts its time against `request_percentage`.
+    public void runTimed(RequestContext caller, Runnable work) {
+        if (isActive(QuotaKey.REQUEST_PERCENTAGE)) {
+            throttle(QuotaKey.REQUEST_PERCENTAGE, caller, caller.clientId()).runTimed(work);
+        } else {
+            work.run();
+        }
     }
 
     /// Creates the throttle of a stream, connection or call.
@@ -180,7 +242,10 @@ public final class QuotaEnforcer implements ImageListener {
 
     synchronized long delayMs(ClientQuota quota) {
         long nowMs = nowMs();
-        return buckets.bucket(quota, nowMs).delayMs(nowMs);
+        long delayMs = buckets.bucket(quota, nowMs).delayMs(nowMs);
+        return quota.scope().key() == QuotaKey.REQUEST_PERCENTAGE
+                ? Math.min(delayMs, MAX_REQUEST_DELAY_MS)
+                : delayMs;
     }
 
     synchronized boolean isAtDebtLimit(ClientQuota quota) {
@@ -196,6 +261,10 @@ public final class QuotaEnforcer implements ImageListener {
             var bucket = buckets.bucket(quota, nowMs);
             long earlierMs = bucket.delayMs(nowMs);
             bucket.charge(bytes, nowMs);
+            if (quota.scope().key() == QuotaKey.REQUEST_PERCENTAGE) {
+                // The delays are limited, so they might never pay off a larger debt.
+                bucket.limitDebt(ClientQuota.WINDOW_MS);
+            }
             long delayMs = bucket.delayMs(nowMs);
             if (delayMs == 0) {
                 return;
@@ -210,7 +279,7 @@ public final class QuotaEnforcer implements ImageListener {
                     .addKeyValue("clientId", MessageSanitizer.quote(clientId))
                     .addKeyValue("client", caller.host())
                     .addKeyValue("quota", quota.scope().key().configName())
-                    .addKeyValue("bytesPerSecond", (long) quota.bytesPerSecond())
+                    .addKeyValue("limit", BigDecimal.valueOf(quota.limit()).toPlainString())
                     .log("Throttling a client that exceeds its quota");
         }
     }

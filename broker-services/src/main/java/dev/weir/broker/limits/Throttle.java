@@ -28,6 +28,9 @@ import java.util.concurrent.Future;
 /// Thread-safe. No callback runs while its lock is held.
 public final class Throttle implements AutoCloseable {
 
+    /// Set while [#runTimed] measures a thread, so that nested work is counted once.
+    private static final ThreadLocal<Boolean> IS_TIMED = ThreadLocal.withInitial(() -> false);
+
     private final QuotaEnforcer enforcer;
     private final QuotaKey key;
 
@@ -91,7 +94,24 @@ public final class Throttle implements AutoCloseable {
         return false;
     }
 
-    /// Counts bytes that were received or sent.
+    /// Runs `work` on this thread, and charges the elapsed time in microseconds. For
+    /// `request_percentage` only.
+    public void runTimed(Runnable work) {
+        if (!enforcer.isActive(key) || IS_TIMED.get()) {
+            work.run();
+            return;
+        }
+        IS_TIMED.set(true);
+        long startNs = System.nanoTime();
+        try {
+            work.run();
+        } finally {
+            IS_TIMED.set(false);
+            charge(Math.max(1, (System.nanoTime() - startNs) / 1_000));
+        }
+    }
+
+    /// Counts bytes that were received or sent, or another unit of [ClientQuota#unitsPerSecond].
     public void charge(long bytes) {
         if (enforcer.isActive() && bytes > 0) {
             synchronized (this) {
@@ -131,7 +151,7 @@ public final class Throttle implements AutoCloseable {
         }
         return Math.min(
                 maxBytes,
-                Math.max(1, (int) (current.bytesPerSecond() * TokenBucket.BURST_MS / 1_000)));
+                Math.max(1, (int) (current.limit() * TokenBucket.BURST_MS / 1_000)));
     }
 
     /// Returns the `QUOTA_EXCEEDED` error for a request that cannot wait.

@@ -74,9 +74,8 @@ public enum NodeMetric {
     GROUP_MEMORY_LIMIT(
             "weir_group_memory_limit_bytes",
             "gauge",
-            "Limit on the heap usage of the consumer groups that this node coordinates. New groups"
-                + " are rejected above three quarters of the limit, and existing groups cannot grow"
-                + " beyond it."),
+            "Limit on the heap usage of the consumer groups that this node coordinates. One user"
+                    + " or address may use at most 80% of it."),
     TRANSACTION_COMMITS(
             "weir_transaction_commits_total",
             "counter",
@@ -115,6 +114,14 @@ public enum NodeMetric {
             "weir_transaction_memory_used_bytes",
             "gauge",
             "Estimated heap usage of the transactional ids that this node coordinates."),
+    PRODUCER_STATE_USED(
+            "weir_producer_state_used_bytes",
+            "gauge",
+            "Estimated heap usage of the producer state of this node's replicas."),
+    PRODUCER_STATE_LIMIT(
+            "weir_producer_state_limit_bytes",
+            "gauge",
+            "Limit on the heap usage of the producer state of this node's replicas."),
     FETCH_RESPONSES(
             "weir_fetch_responses_total",
             "counter",
@@ -128,13 +135,13 @@ public enum NodeMetric {
     QUOTA_THROTTLED_REQUESTS(
             "weir_quota_throttled_requests_total",
             "counter",
-            "Produce requests and fetch responses that exceeded a client quota. Label `quota`:"
-                    + " `producer_byte_rate` or `consumer_byte_rate`."),
+            "Requests and fetch responses that exceeded a client quota. Label `quota`:"
+                    + " the quota's key, such as `producer_byte_rate`."),
     QUOTA_THROTTLE_TIME(
             "weir_quota_throttle_time_seconds_total",
             "counter",
             "Time for which clients were throttled by a quota. Clients that share a quota count"
-                    + " once. Label `quota`: `producer_byte_rate` or `consumer_byte_rate`."),
+                    + " once. Label `quota`: the quota's key, such as `producer_byte_rate`."),
     CONSUME_SKIPPED(
             "weir_consume_skipped_batches_total",
             "counter",
@@ -169,8 +176,8 @@ public enum NodeMetric {
     CONNECTION_REJECTIONS(
             "weir_connection_rejections_total",
             "counter",
-            "Client connections that were closed immediately because `max.connections` was"
-                    + " reached."),
+            "Client connections that were closed because `max.connections`, or a user's share of"
+                    + " it, was reached."),
     TLS_EXPIRY(
             "weir_tls_certificate_expiry_timestamp_seconds",
             "gauge",

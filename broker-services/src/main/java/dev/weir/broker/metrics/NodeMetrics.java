@@ -57,7 +57,12 @@ public final class NodeMetrics implements RequestMeters, ReplicationLinkMeters, 
                     "authentication",
                     "credentials_expired",
                     "internal_error");
-    private static final List<String> QUOTAS = List.of("producer_byte_rate", "consumer_byte_rate");
+    private static final List<String> QUOTAS =
+            List.of(
+                    "producer_byte_rate",
+                    "consumer_byte_rate",
+                    "request_percentage",
+                    "controller_mutation_rate");
     private static final List<String> STREAM_APIS =
             List.of("produce", "fetch", "group", "transaction", "watch");
 

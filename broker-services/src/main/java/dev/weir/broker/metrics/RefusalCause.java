@@ -25,8 +25,15 @@ public enum RefusalCause {
     CERTIFICATE_NOT_NODE("the peer's certificate is not a node's, which this listener requires"),
     WRONG_NODE("the peer claims to be a node other than the one in its certificate"),
     INVALID_RECORD("the peer sent invalid TLS data after the handshake"),
-    CONNECTION_LIMIT("too many connections are open (max.connections, or 1,024 for HTTP)"),
+    CONNECTION_LIMIT(
+            "the listener or the user has too many connections (max.connections, or 1,024 for"
+                    + " HTTP)"),
+    /// Not logged, because health probes that keep their connections cause this all the time.
+    LOGIN_TIMEOUT("the peer did not log in within 10 seconds"),
+    UNAUTHENTICATED_LIMIT("too many connections have not logged in, and it was among the oldest"),
+    UNAUTHENTICATED_TRAFFIC("the peer sent more than is allowed before a login"),
     ADDRESS_LIMIT("its address has too many connections (max.connections.per.ip)"),
+    CONNECTION_RATE("its address opens connections too often (quota connection_creation_rate)"),
     RESET_FLOOD("the peer reset too many HTTP/2 streams"),
     PING_FLOOD("the peer sent too many HTTP/2 pings"),
     FRAME_FLOOD("the peer sent too many HTTP/2 frames that carry no request"),

@@ -43,7 +43,7 @@ public interface RequestMeters {
 
     /// Counts a request or response that exceeded a client quota.
     ///
-    /// @param quota `producer_byte_rate` or `consumer_byte_rate`
+    /// @param quota the key of a quota for users and client ids, such as `producer_byte_rate`
     /// @param delayMs the time by which it extends the throttling of its client
     default void throttled(String quota, long delayMs) {}
 

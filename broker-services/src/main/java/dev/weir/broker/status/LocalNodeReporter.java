@@ -4,6 +4,7 @@ package dev.weir.broker.status;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.GroupSummary;
+import dev.weir.broker.limits.ResourceUsageRegistry;
 import dev.weir.broker.status.core.GroupLag.RecordPosition;
 import dev.weir.broker.status.core.MemberLabel;
 import dev.weir.broker.status.core.NodeReport;
@@ -44,7 +45,8 @@ public record LocalNodeReporter(
         NodeSymptomSampler monitor,
         PartitionRegistry partitions,
         GroupCoordinator groups,
-        TrafficSampler traffic) {
+        TrafficSampler traffic,
+        ResourceUsageRegistry resources) {
 
     /// Parts of a report that take longer are omitted. This is shorter than the requesting node's
     /// deadline.
@@ -145,7 +147,8 @@ public record LocalNodeReporter(
                 clockWarning.get(),
                 isGcOverloaded.getAsBoolean(),
                 directories,
-                traffic.samples());
+                traffic.samples(),
+                resources.snapshot());
     }
 
     /// Returns the timestamps of the records at `positions`, in the same order, in epoch

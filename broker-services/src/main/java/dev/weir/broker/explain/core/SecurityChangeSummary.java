@@ -78,6 +78,8 @@ final class SecurityChangeSummary {
                                     + " password of user "
                                     + user
                             : "deleted user " + user;
+            case SecurityRecord.UserBlocked(var user) -> "blocked user " + user;
+            case SecurityRecord.UserUnblocked(var user) -> "unblocked user " + user;
             case AclCreated(var acl) -> "created the ACL " + describe(acl);
             case AclDeleted(var acl) -> "deleted the ACL " + describe(acl);
             case QuotaSet(var entity, var key, var value) ->

@@ -39,9 +39,9 @@ public final class QuotaBuckets {
             }
             bucket =
                     buckets.computeIfAbsent(
-                            scope, _ -> new TokenBucket(quota.bytesPerSecond(), nowMs));
+                            scope, _ -> new TokenBucket(quota.unitsPerSecond(), quota.burstMs(), nowMs));
         }
-        bucket.setRate(quota.bytesPerSecond(), nowMs);
+        bucket.setRate(quota.unitsPerSecond(), nowMs);
         return bucket;
     }
 

@@ -6,8 +6,10 @@ import dev.weir.metadata.security.QuotaKey;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /// Finds the quota of a client with Kafka's precedence (KIP-55). For each key, the first of these
 /// entities that sets it applies:
@@ -27,10 +29,12 @@ public final class QuotaRules {
     private static final int MAX_CLIENT_ID_LENGTH = 256;
 
     private final Map<QuotaEntity, ? extends Map<QuotaKey, Double>> quotas;
+    private final Set<QuotaKey> keys = EnumSet.noneOf(QuotaKey.class);
 
     /// @param quotas immutable; not copied
     public QuotaRules(Map<QuotaEntity, ? extends Map<QuotaKey, Double>> quotas) {
         this.quotas = quotas;
+        quotas.values().forEach(limits -> keys.addAll(limits.keySet()));
     }
 
     /// Returns whether these rules were created from this very map.
@@ -41,6 +45,25 @@ public final class QuotaRules {
 
     public boolean isEmpty() {
         return quotas.isEmpty();
+    }
+
+    /// Returns whether any entity has a limit for `key`.
+    public boolean sets(QuotaKey key) {
+        return keys.contains(key);
+    }
+
+    /// Returns the connection quota of an IP address, or null if it has none (KIP-612).
+    public @Nullable ClientQuota resolveAddress(String ip) {
+        var key = QuotaKey.CONNECTION_CREATION_RATE;
+        for (var part : List.of(new QuotaEntity.Named(ip), QuotaEntity.DEFAULT)) {
+            var entity = QuotaEntity.ofIp(part);
+            var rate = rate(key, entity);
+            if (rate != null) {
+                var owner = part instanceof QuotaEntity.Default ? ip : null;
+                return new ClientQuota(new ClientQuota.Scope(key, entity, owner, null), rate);
+            }
+        }
+        return null;
     }
 
     /// Returns whether the quota of a scope is still set.

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits.core;
 
-/// A token bucket of bytes whose balance may become negative, because the size of a request is
+/// A token bucket whose balance may become negative, because the size of a request is
 /// known only after it was admitted. A negative balance is a **debt**, which the rate pays off.
 ///
-/// Unused rate accumulates for [#BURST_MS]. Debt is not forgiven while the rate stays the same, so
+/// Unused rate accumulates for a limited time. Debt is not forgiven while the rate stays the same, so
 /// large requests are no way around the rate. Callers bound it by admitting further requests only
 /// after [#delayMs].
 ///
-/// Not thread-safe. Times are monotonic milliseconds.
+/// Amounts are called bytes, but may be in any unit. Not thread-safe. Times are monotonic milliseconds.
 public final class TokenBucket {
 
-    /// The time for which unused rate accumulates.
+    /// The time for which unused rate accumulates by default.
     public static final long BURST_MS = 1_000;
 
     /// The longest delay that remains after a change of the rate.
@@ -20,6 +20,7 @@ public final class TokenBucket {
     private static final long MAX_DEBT_MS = 30_000;
     private static final long MIN_MAX_DEBT_BYTES = 64 << 20;
 
+    private final long burstMs;
     private double bytesPerMs;
     private double balanceBytes;
     private long updatedMs;
@@ -28,6 +29,12 @@ public final class TokenBucket {
     ///
     /// @param bytesPerSecond above 0
     public TokenBucket(double bytesPerSecond, long nowMs) {
+        this(bytesPerSecond, BURST_MS, nowMs);
+    }
+
+    /// Creates a full bucket in which unused rate accumulates for `burstMs`.
+    public TokenBucket(double bytesPerSecond, long burstMs, long nowMs) {
+        this.burstMs = burstMs;
         bytesPerMs = bytesPerSecond / 1_000;
         balanceBytes = burstBytes();
         updatedMs = nowMs;
@@ -48,6 +55,11 @@ public final class TokenBucket {
     public void charge(long bytes, long nowMs) {
         advance(nowMs);
         balanceBytes -= (double) bytes;
+    }
+
+    /// Forgives the debt that the rate would not pay off within `maxMs`.
+    public void limitDebt(long maxMs) {
+        balanceBytes = Math.max(balanceBytes, -bytesPerMs * maxMs);
     }
 
     /// Returns the time until the current debt is paid off: 0 without one, and at most
@@ -71,7 +83,7 @@ public final class TokenBucket {
     }
 
     private double burstBytes() {
-        return bytesPerMs * BURST_MS;
+        return bytesPerMs * burstMs;
     }
 
     private void advance(long nowMs) {

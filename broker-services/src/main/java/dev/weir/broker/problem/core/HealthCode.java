@@ -32,6 +32,7 @@ public enum HealthCode {
     GC_OVERLOADED,
     CLOCK_UNRELIABLE,
     LOG_OUTPUT_FAILING,
+    AUDIT_LOG_FAILING,
     CERTIFICATE_EXPIRING,
     TLS_RELOAD_FAILING,
 
@@ -54,6 +55,9 @@ public enum HealthCode {
     TOPIC_DEFAULTS_DIFFER,
     TOPIC_DEFAULTS_PENDING,
     ORPHANED_PARTITIONS,
+
+    // Clients.
+    CLIENT_AT_MEMORY_LIMIT,
 
     // Consumer groups.
     GROUP_LAGGING,

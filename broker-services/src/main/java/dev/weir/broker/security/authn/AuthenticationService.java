@@ -8,6 +8,7 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.security.AuditLog;
 import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.CertificateUserMapper;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 
@@ -77,10 +78,12 @@ public final class AuthenticationService implements AutoCloseable {
         var checker =
                 new CredentialChecker(
                         new StoredPasswords(source, config.clusterId()),
+                        source::isBlocked,
                         TokenSettings.of(config),
+                        CertificateUserMapper.of(config),
                         new LoginRecorder(audit, metrics),
                         config.get(BrokerConfigKey.FAILED_AUTHENTICATION_DELAY_MS));
-        source.subscribe(checker::onPasswordsChanged);
+        source.subscribe(checker::onUsersChanged);
         return new AuthenticationService(
                 anonymous,
                 checker,
@@ -115,10 +118,15 @@ public final class AuthenticationService implements AutoCloseable {
                 client, checker, allowsAnonymous ? anonymousPrincipal(client.remote()) : null);
     }
 
-    /// Returns false once the login's certificate or token has expired, or its password has been
-    /// changed or deleted.
+    /// Returns false once the login's certificate or token has expired, its password has been
+    /// changed or deleted, or its user is blocked.
     public boolean isValid(Login login) {
         return checker == null || checker.isValid(login);
+    }
+
+    /// Returns whether the login is that of a blocked user.
+    public boolean isBlocked(Login login) {
+        return checker != null && checker.isBlocked(login);
     }
 
     /// Runs `onEnded` once, on another thread, when [#isValid] becomes false. It must not block.

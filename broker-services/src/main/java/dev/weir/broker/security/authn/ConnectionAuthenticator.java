@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.authn;
 
-import dev.weir.broker.security.CertificateIdentity;
+import dev.weir.broker.security.CertificateUserMapper;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
@@ -60,7 +60,7 @@ public final class ConnectionAuthenticator {
         this.checker = checker;
         var certificate = client.certificate();
         if (checker != null && certificate != null) {
-            implicit = loginOf(certificate);
+            implicit = loginOf(certificate, checker.certificates());
         } else if (anonymous != null) {
             implicit = new Login(anonymous, Mechanism.NONE, Login.NEVER, null);
         } else {
@@ -68,11 +68,11 @@ public final class ConnectionAuthenticator {
         }
     }
 
-    private static LoginResult loginOf(X509Certificate certificate) {
+    private static LoginResult loginOf(X509Certificate certificate, CertificateUserMapper users) {
         long expiresAtMs = certificate.getNotAfter().toInstant().toEpochMilli();
         // Only the node itself may act as that node, also after another one has forwarded the
         // request.
-        return CertificateIdentity.of(certificate)
+        return users.principalOf(certificate)
                 .map(
                         found ->
                                 found instanceof Principal.Node
@@ -85,7 +85,15 @@ public final class ConnectionAuthenticator {
 
     /// Returns whether the client would be served without a password or token. Records nothing.
     public boolean hasImplicitLogin() {
-        return implicit instanceof Login;
+        return implicit instanceof Login login && (checker == null || !checker.isBlocked(login));
+    }
+
+    /// Returns the principal of the client's certificate, or null if there is none or its user is
+    /// blocked. Records nothing.
+    public @Nullable Principal certificatePrincipal() {
+        return hasImplicitLogin() && implicit instanceof Login login && !login.isAnonymous()
+                ? login.principal()
+                : null;
     }
 
     /// Authenticates a client that presents no password or token: by its certificate, or as
@@ -94,10 +102,10 @@ public final class ConnectionAuthenticator {
         if (checker == null) {
             return implicit;
         }
-        var result =
-                implicit instanceof Login login && !checker.isValid(login)
-                        ? new Rejected(LoginFailure.EXPIRED_CERTIFICATE, login.principal().name())
-                        : implicit;
+        var result = unlessBlocked(implicit);
+        if (result instanceof Login valid && !checker.isValid(valid)) {
+            result = new Rejected(LoginFailure.EXPIRED_CERTIFICATE, valid.principal().name());
+        }
         if (!result.equals(recordedImplicit)) {
             recordedImplicit = result;
             if (!(result instanceof Login login && login.isAnonymous())) {
@@ -281,7 +289,9 @@ public final class ConnectionAuthenticator {
             var changed = new Rejected(LoginFailure.PRINCIPAL_CHANGED, login.principal().name());
             return conclude(mechanism, changed, startMs).thenApply(Step.Finished::new);
         }
-        return conclude(mechanism, result, startMs).thenApply(_ -> step);
+        // The last message of a successful exchange must not reach a blocked user.
+        return conclude(mechanism, result, startMs)
+                .thenApply(outcome -> outcome.equals(result) ? step : new Step.Finished(outcome));
     }
 
     private CompletableFuture<LoginResult> conclude(
@@ -294,11 +304,18 @@ public final class ConnectionAuthenticator {
     }
 
     private CompletableFuture<LoginResult> conclude(
-            Mechanism mechanism, LoginResult result, long startMs) {
+            Mechanism mechanism, LoginResult checked, long startMs) {
+        var result = unlessBlocked(checked);
         record(mechanism, result);
         return result instanceof Login
                 ? CompletableFuture.completedFuture(result)
                 : checker().afterFailureDelay(startMs, result);
+    }
+
+    private LoginResult unlessBlocked(LoginResult result) {
+        return result instanceof Login login && checker().isBlocked(login)
+                ? new Rejected(LoginFailure.USER_BLOCKED, login.principal().name())
+                : result;
     }
 
     private void record(Mechanism mechanism, LoginResult result) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security.authn;
 
+import dev.weir.broker.security.CertificateUserMapper;
+import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
 import dev.weir.mailbox.NamedThreadFactory;
@@ -16,6 +18,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 
 /// Checks the credentials of a node that has `tls.dir`, and watches them for expiry. It starts its
 /// threads at the first password or token, and ends them when they are idle.
@@ -32,31 +35,42 @@ final class CredentialChecker implements AutoCloseable {
                     new NamedThreadFactory("login"),
                     new ThreadPoolExecutor.DiscardPolicy());
     private final LoginQueue queue = new LoginQueue(this::schedule, StreamTimer::nowMs);
-    private final Set<Watch> passwordWatches = ConcurrentHashMap.newKeySet();
+    private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isRecheckDue = new AtomicBoolean();
     private final StoredPasswords passwords;
+    private final Predicate<String> blockedUsers;
     private final @Nullable TokenVerifier tokens;
+    private final CertificateUserMapper certificates;
     private final LoginRecorder recorder;
     private final long failureDelayMs;
 
+    /// @param blockedUsers whether a user name is blocked now
     /// @param tokens null if tokens are not enabled
     /// @param failureDelayMs the minimum time that a refused login takes
     CredentialChecker(
             StoredPasswords passwords,
+            Predicate<String> blockedUsers,
             @Nullable TokenSettings tokens,
+            CertificateUserMapper certificates,
             LoginRecorder recorder,
             long failureDelayMs) {
         pool.setKeepAliveTime(1, TimeUnit.MINUTES);
         pool.allowCoreThreadTimeOut(true);
         pool.setRemoveOnCancelPolicy(true);
         this.passwords = passwords;
+        this.blockedUsers = blockedUsers;
         this.tokens = tokens == null ? null : new TokenVerifier(tokens, queue, this::schedule);
+        this.certificates = certificates;
         this.recorder = recorder;
         this.failureDelayMs = failureDelayMs;
     }
 
     LoginRecorder recorder() {
         return recorder;
+    }
+
+    CertificateUserMapper certificates() {
+        return certificates;
     }
 
     boolean acceptsTokens() {
@@ -104,29 +118,36 @@ final class CredentialChecker implements AutoCloseable {
         return delayed;
     }
 
+    /// Returns whether the login is that of a blocked user. A super user is never blocked.
+    boolean isBlocked(Login login) {
+        return login.principal() instanceof Principal.User(var name) && blockedUsers.test(name);
+    }
+
     boolean isValid(Login login) {
         var password = login.password();
         return System.currentTimeMillis() < login.expiresAtMs()
+                && !isBlocked(login)
                 && (password == null || passwords.isCurrent(login.principal().name(), password));
     }
 
     /// See [AuthenticationService#watch].
     AuthenticationService.Watch watch(Login login, Runnable onEnded) {
         var watch = new Watch(login, onEnded);
-        if (login.password() != null) {
-            passwordWatches.add(watch);
-        }
+        watches.add(watch);
         watch.check();
         return watch;
     }
 
-    /// Ends the logins whose passwords have changed. Only enqueues work.
-    void onPasswordsChanged() {
-        if (!passwordWatches.isEmpty() && isRecheckDue.compareAndSet(false, true)) {
+    /// Ends the logins whose passwords have changed, or whose users are blocked. Only enqueues
+    /// work.
+    void onUsersChanged() {
+        if (!watches.isEmpty() && isRecheckDue.compareAndSet(false, true)) {
             pool.execute(
                     () -> {
                         isRecheckDue.set(false);
-                        passwordWatches.forEach(Watch::check);
+                        watches.stream()
+                                .filter(watch -> !isValid(watch.login))
+                                .forEach(Watch::check);
                     });
         }
     }
@@ -172,7 +193,7 @@ final class CredentialChecker implements AutoCloseable {
         @Override
         public synchronized void close() {
             isClosed = true;
-            passwordWatches.remove(this);
+            watches.remove(this);
             if (timer != null) {
                 timer.cancel(false);
             }

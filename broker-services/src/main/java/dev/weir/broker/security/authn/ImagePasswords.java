@@ -11,7 +11,7 @@ import dev.weir.metadata.watch.ImageListener;
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the users' SCRAM verifiers from the metadata image. Thread-safe.
+/// Reads the users' SCRAM verifiers and blocks from the metadata image. Thread-safe.
 final class ImagePasswords implements StoredPasswords.Source {
 
     private final MetadataSource metadata;
@@ -24,7 +24,7 @@ final class ImagePasswords implements StoredPasswords.Source {
         this.notified = metadata.image();
     }
 
-    /// Runs `onChanged` whenever a password has been set or deleted. It must only enqueue work.
+    /// Runs `onChanged` whenever a password or a block has changed. It must only enqueue work.
     void subscribe(Runnable onChanged) {
         var _ =
                 metadata.subscribe(
@@ -34,9 +34,11 @@ final class ImagePasswords implements StoredPasswords.Source {
                                     "ReferenceEquality") // The map keeps its identity unless it
                             // changes.
                             public void onSnapshot(ClusterImage image) {
+                                var now = image.security();
+                                var before = notified.security();
                                 boolean isChanged =
-                                        image.security().credentials()
-                                                != notified.security().credentials();
+                                        now.credentials() != before.credentials()
+                                                || now.blockedUsers() != before.blockedUsers();
                                 notified = image;
                                 if (isChanged) {
                                     onChanged.run();
@@ -68,6 +70,10 @@ final class ImagePasswords implements StoredPasswords.Source {
     public String firstUser() {
         var users = security().credentials();
         return users.isEmpty() ? "" : users.firstKey();
+    }
+
+    boolean isBlocked(String user) {
+        return security().blockedUsers().contains(user);
     }
 
     private SecurityImage security() {

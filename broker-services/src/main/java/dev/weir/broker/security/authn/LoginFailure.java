@@ -14,6 +14,8 @@ public enum LoginFailure {
             "the client certificate does not identify a user; issue one with 'weir cert user'"),
     EXPIRED_CERTIFICATE("the client certificate has expired; connect again with a renewed one"),
     INVALID_PASSWORD("the user name or password is wrong"),
+    /// Reported only to a client whose credentials are valid.
+    USER_BLOCKED("an administrator has blocked this user"),
     UNSUPPORTED_MECHANISM("the authentication mechanism is not enabled"),
     PLAINTEXT("passwords and tokens are accepted only over TLS"),
     MALFORMED("the credentials are malformed or too large"),

@@ -3,6 +3,7 @@ package dev.weir.broker.status.core;
 
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupSummary;
+import dev.weir.common.ResourceUsage;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.List;
@@ -42,6 +43,7 @@ public record NodeReport(
     ///   recovered
     /// @param directories the data directories, the main one first
     /// @param traffic the samples of the last hour, oldest first
+    /// @param resources the limited memory and its largest owners; empty if unknown
     public record ProcessInfo(
             String version,
             Optional<UUID> incarnation,
@@ -49,7 +51,8 @@ public record NodeReport(
             String clockWarning,
             boolean isGcOverloaded,
             List<Directory> directories,
-            List<TrafficSample> traffic) {}
+            List<TrafficSample> traffic,
+            List<ResourceUsage> resources) {}
 
     /// The disk space of a data directory.
     ///

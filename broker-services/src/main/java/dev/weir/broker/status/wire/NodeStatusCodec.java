@@ -129,6 +129,7 @@ public final class NodeStatusCodec {
         process.incarnation().map(TopicRefs::bytes).ifPresent(message::setIncarnation);
         process.directories().forEach(each -> message.addDirectories(directory(each)));
         process.traffic().forEach(each -> message.addTraffic(traffic(each)));
+        process.resources().forEach(each -> message.addResources(ResourceUsageCodec.write(each)));
         for (var led : report.partitions()) {
             var partition =
                     LeaderPartition.newBuilder()
@@ -199,7 +200,8 @@ public final class NodeStatusCodec {
                         message.getClockWarning(),
                         message.getGcOverloaded(),
                         message.getDirectoriesList().stream().map(NodeStatusCodec::read).toList(),
-                        message.getTrafficList().stream().map(NodeStatusCodec::read).toList()),
+                        message.getTrafficList().stream().map(NodeStatusCodec::read).toList(),
+                        message.getResourcesList().stream().map(ResourceUsageCodec::read).toList()),
                 read(message.getDiagnostics()),
                 message.getPartitionsList().stream().map(NodeStatusCodec::partition).toList(),
                 message.getGroupsList().stream().map(NodeStatusCodec::group).toList(),

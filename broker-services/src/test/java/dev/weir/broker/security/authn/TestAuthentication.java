@@ -4,6 +4,7 @@ package dev.weir.broker.security.authn;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.security.AuditEvent;
 import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.CertificateUserMapper;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
 import dev.weir.broker.security.authn.SaslExchange.Step;
@@ -38,7 +39,9 @@ final class TestAuthentication implements StoredPasswords.Source, AutoCloseable 
         checker =
                 new CredentialChecker(
                         new StoredPasswords(this, CLUSTER_ID),
+                        _ -> false,
                         tokens,
+                        CertificateUserMapper.NONE,
                         new LoginRecorder(audit::add, METRICS),
                         failureDelayMs);
         // Anonymous clients are allowed, to show that invalid credentials do not fall back to them.
@@ -50,12 +53,12 @@ final class TestAuthentication implements StoredPasswords.Source, AutoCloseable 
                 .put(
                         mechanism,
                         StoredPasswords.formatter(mechanism).generateCredential(password, 4_100));
-        checker.onPasswordsChanged();
+        checker.onUsersChanged();
     }
 
     void delete(String user) {
         users.remove(user);
-        checker.onPasswordsChanged();
+        checker.onUsersChanged();
     }
 
     ConnectionAuthenticator connect() {

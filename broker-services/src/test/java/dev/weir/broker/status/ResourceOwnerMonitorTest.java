@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.status;
+
+import static dev.weir.broker.status.ResourceOwnerMonitor.REPORTED_POINTS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.limits.ResourceUsageRegistry;
+import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.problem.core.Severity;
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
+import dev.weir.common.ResourceUsage;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.Optional;
+
+/// Tests when the health names the owner of a limited resource.
+class ResourceOwnerMonitorTest {
+
+    private static final ResourceOwner ALICE = ResourceOwner.user("alice");
+
+    private final FairShare share = new FairShare(1_000);
+    private final ResourceOwnerMonitor monitor;
+
+    ResourceOwnerMonitorTest() {
+        var resources = new ResourceUsageRegistry();
+        resources.register(() -> ResourceUsage.of("consumer-groups", share));
+        monitor = new ResourceOwnerMonitor(resources);
+    }
+
+    private void fill(ResourceOwner owner) {
+        while (share.admits(owner, 10)) {
+            share.add(owner, 10);
+        }
+    }
+
+    private Optional<String> messageAfter(int samples) {
+        for (int i = 0; i < samples; i++) {
+            monitor.sample();
+        }
+        return monitor.problem().map(NodeProblem::message);
+    }
+
+    @Test
+    void namesOnlyTheRefusedUserUntilItHasShrunk() {
+        share.add(ResourceOwner.user("bob"), 50);
+        fill(ALICE);
+
+        assertThat(messageAfter(REPORTED_POINTS - 1)).isEmpty();
+        assertThat(messageAfter(1))
+                .contains("memory is at its limit for user \"alice\", with 76% of consumer-groups");
+        assertThat(monitor.problem().orElseThrow().severity()).isEqualTo(Severity.DEGRADED);
+
+        share.add(ALICE, -200);
+        assertThat(messageAfter(2)).isPresent();
+        assertThat(messageAfter(1)).isEmpty();
+    }
+
+    @Test
+    void ignoresABudgetThatIsFullOnlyNowAndThen() {
+        for (int i = 0; i < 20; i++) {
+            fill(ALICE);
+            assertThat(messageAfter(2)).isEmpty();
+            share.add(ALICE, -share.used());
+            assertThat(messageAfter(1)).isEmpty();
+        }
+    }
+
+    @Test
+    void namesTheClientIdOfAnAddressWithoutControlCharacters() {
+        fill(ResourceOwner.address("10.0.0.7", "a\nb"));
+
+        assertThat(messageAfter(REPORTED_POINTS).orElseThrow())
+                .contains("client \"a", "b\" at 10.0.0.7, with 75%")
+                .doesNotContain("\n", "address");
+    }
+
+    @Test
+    void namesTheAddressOfManyClientIds() {
+        for (int i = 0; i < 80; i++) {
+            share.add(ResourceOwner.address("10.0.0.7", "client-" + i), 10);
+        }
+
+        assertThat(messageAfter(REPORTED_POINTS).orElseThrow())
+                .endsWith("for address 10.0.0.7, with 80% of consumer-groups");
+    }
+}
