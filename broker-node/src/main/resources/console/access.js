@@ -98,8 +98,8 @@ function Users({ values }) {
 }
 
 const QUOTA_RATES = ["producer_byte_rate", "consumer_byte_rate"];
-const entityNames = ({ userName, defaultUser, clientId, defaultClientId }) => [
-  userName ?? (defaultUser ? "<default>" : "–"),
+const entityNames = ({ userName, defaultUser, clientId, defaultClientId, ip, defaultIp }) => [
+  ip || defaultIp ? `IP address ${ip ?? "<default>"}` : (userName ?? (defaultUser ? "<default>" : "–")),
   clientId ?? (defaultClientId ? "<default>" : "–"),
 ];
 

@@ -4,7 +4,7 @@ import { call, isDenied, useCall } from "./api.js";
 import { Bar, DeniedNote, DeniedPage, Dialog, Status, Time, ErrorBanner, SkeletonRows } from "./components.js";
 import { NodeState, DiskUsage, isDecommissioned } from "./overview.js";
 import { Decommission } from "./plans.js";
-import { count, rate, plural } from "./format.js";
+import { count, rate, plural, size } from "./format.js";
 
 const formatList = ids => (ids.length < 2 ? ids.join("") : `${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`);
 function stopAdvice(nodes) {
@@ -53,6 +53,31 @@ function Quorum({ health }) {
     )}</tbody></table></section>`;
 }
 
+const MAX_OWNERS = 10;
+
+function ownerName({ user, address, clientId, system }) {
+  if (user) return `user ${user}`;
+  if (address) return clientId ? `client ${clientId} at ${address}` : `address ${address}`;
+  return system ? "nodes and super users" : "unknown owner";
+}
+
+function holdingsOf({ nodeId, resources = [] }) {
+  return resources.flatMap(({ resource, limitBytes, owners = [], clients = [] }) => {
+    const toRow = each => ({ nodeId, resource, name: ownerName(each), bytes: Number(each.bytes || 0) });
+    return [...owners, ...clients].map(toRow).map(row => ({ ...row, share: row.bytes / Number(limitBytes) }));
+  });
+}
+
+function LargestOwners({ nodes }) {
+  const rows = nodes.flatMap(holdingsOf).sort((a, b) => b.share - a.share);
+  const unknown = nodes.filter(each => !each.resources).map(each => each.nodeId);
+  const toRow = row =>
+    html`<tr><th scope="row" class="fill" title=${row.name}>${row.name}</th><td>${row.resource}</td><td class="n wide-only">${row.nodeId}</td><td class="n wide-only">${size(row.bytes)}</td><td class="n">${Math.round(100 * row.share)}%</td></tr>`;
+  return html`<section class="panel"><header><h2>Largest memory users</h2> <small>${unknown.length ? `unknown on ${unknown.length === 1 ? "node" : "nodes"} ${formatList(unknown)}` : ""}</small></header>
+    <table><thead><tr><th class="fill">User or client</th><th>Limit</th><th class="n wide-only">Node</th><th class="n wide-only">Holds</th><th class="n">Share</th></tr></thead>
+      <tbody>${rows.slice(0, MAX_OWNERS).map(toRow)}</tbody></table></section>`;
+}
+
 export function Nodes({ health }) {
   const { data, error, atMs, refresh } = useCall("ClusterStatusService/DescribeNodes"),
     nodes = data?.nodes || [],
@@ -90,6 +115,7 @@ export function Nodes({ health }) {
     <div class="cols half"><${Quorum} health=${health}/>
       <section class="panel"><header><h2>Versions</h2> <small>${versions.length === 1 ? "same on all nodes" : versions.length ? "mixed versions" : ""}</small></header>
         <table><thead><tr><th>Version</th><th>Nodes</th></tr></thead><tbody>${versions.map(each => html`<tr><th scope="row">${each}</th><td>${formatList(nodes.filter(n => n.version === each).map(n => n.nodeId))}</td></tr>`)}</tbody></table></section></div>
+    <${LargestOwners} nodes=${members}/>
     ${isDecommissioning && html`<${Decommission} nodes=${members} onClose=${() => setDecommissioning(false)}/>`}
     ${
       draining &&

@@ -15,6 +15,7 @@ import dev.weir.broker.status.LocalNodeReporter;
 import dev.weir.broker.status.NodeSymptomSampler;
 import dev.weir.broker.status.OutageStartTracker;
 import dev.weir.broker.status.PeerReachabilityMonitor;
+import dev.weir.broker.status.ResourceOwnerMonitor;
 import dev.weir.broker.status.TrafficSampler;
 import dev.weir.broker.status.wire.NodeStatusCodec;
 import dev.weir.mailbox.StreamTimer;
@@ -42,6 +43,9 @@ record ClusterStatusWiring(
         var disks = new DiskSpaceReader(directories(dependencies.config()));
         var reporter = localReporter(dependencies, disks, peers, timers);
         var collector = new ClusterStatusCollector(reporter, peers, metadata, offsets, timers);
+        var owners = new ResourceOwnerMonitor(dependencies.resourceUsage());
+        owners.start(timers);
+        dependencies.problems().addSource(owners::problem);
         var incidents = new OutageStartTracker();
         var health =
                 new HealthService(
@@ -96,7 +100,8 @@ record ClusterStatusWiring(
                 monitor,
                 dependencies.partitions(),
                 dependencies.groups(),
-                traffic);
+                traffic,
+                dependencies.resourceUsage());
     }
 
     private static CompletableFuture<Optional<Long>> ping(PeerClient peers, int self, int node) {

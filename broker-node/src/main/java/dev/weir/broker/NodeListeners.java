@@ -72,11 +72,12 @@ record NodeListeners(
     GrpcServer openClientListener(ServiceWiring services, @Nullable ConsoleServer console) {
         try {
             var budget = services.budgets().clients().requests();
+            var buffers = services.budgets().grpcBuffers();
             var responses = new ResponseSizeLimiter(services.budgets().clients().responses());
             var guarded =
                     services.services().stream()
                             .map(service -> ServerInterceptors.intercept(service, responses))
-                            .map(service -> ParsedRequestLimiter.wrap(service, budget))
+                            .map(service -> ParsedRequestLimiter.wrap(service, budget, buffers))
                             .toList();
             return start(
                     ComponentConfigs.listener(config, authentication), guarded, services, console);
@@ -95,8 +96,11 @@ record NodeListeners(
         if (config.get(BrokerConfigKey.KAFKA_PROTOCOL_ENABLE)) {
             protocols.add(wiring.createKafkaAdapter(listener, state, loops));
         }
-        return GrpcServer.start(
-                listener, loops, services, state, metrics, setup(listener, protocols, console));
+        var setup = setup(listener, protocols, console);
+        if (listener.peerType() == GrpcServer.PeerType.CLIENTS) {
+            setup.serveClients(wiring.quotas(), wiring.connections());
+        }
+        return GrpcServer.start(listener, loops, services, state, setup);
     }
 
     private ListenerSetup setup(
@@ -107,8 +111,9 @@ record NodeListeners(
         var name = isClient ? Listener.CLIENT : Listener.INTERNAL;
         var maxPerAddress = isClient ? config.find(BrokerConfigKey.MAX_CONNECTIONS_PER_IP) : null;
         if (tls == null) {
+            var refusals = new ConnectionRefusals(metrics, name.label());
             return ListenerSetup.plaintext(
-                    new ConnectionRefusals(metrics, name.label()), maxPerAddress, protocols);
+                    listener.newAdmission(refusals, metrics), refusals, maxPerAddress, protocols);
         }
         var acceptor =
                 new TlsAcceptor(
@@ -119,15 +124,10 @@ record NodeListeners(
                         console != null);
         var all = new ArrayList<>(protocols);
         if (console != null) {
-            all.add(
-                    new BrowserProtocol(
-                            console,
-                            TlsAcceptor::sessionOf,
-                            metrics,
-                            acceptor.refusals(),
-                            listener.maxConnections()));
+            all.add(new BrowserProtocol(console, TlsAcceptor::sessionOf, acceptor.refusals()));
         }
-        return ListenerSetup.tls(acceptor, listener.maxConnections(), maxPerAddress, all);
+        return ListenerSetup.tls(
+                listener.newAdmission(acceptor.refusals(), metrics), acceptor, maxPerAddress, all);
     }
 
     /// Returns the factory of the console's or the metrics listener.
@@ -141,6 +141,7 @@ record NodeListeners(
                 new HttpsListener(
                         address,
                         handler,
+                        authentication,
                         new TlsAcceptor(
                                 settings, config, listener, HttpListener.MAX_CONNECTIONS, true));
     }

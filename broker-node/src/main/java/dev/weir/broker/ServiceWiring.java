@@ -26,8 +26,10 @@ import dev.weir.broker.gateway.GatewayService;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.group.GroupService;
+import dev.weir.broker.grpc.ConnectionIdentifier;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.InProcessGrpcServer;
+import dev.weir.broker.grpc.RequestQuotaInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.admin.AdminGrpcHandler;
 import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
@@ -62,6 +64,7 @@ import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.ProducerIdAllocator;
 import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.broker.net.ClientConnectionRegistry;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.net.PeerChannels;
@@ -82,6 +85,7 @@ import dev.weir.broker.routing.RequestPartitionResolver;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.ClusterStatusService;
+import dev.weir.broker.status.ConnectionListService;
 import dev.weir.broker.status.OutageStartTracker;
 import dev.weir.broker.transact.TransactService;
 import dev.weir.broker.transaction.TransactionService;
@@ -94,6 +98,7 @@ import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.PartitionRegistry;
 
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 
 import java.nio.file.Path;
@@ -116,9 +121,6 @@ public final class ServiceWiring implements AutoCloseable {
 
     private static final int ADMIN_THREADS = 2;
     private static final int MAX_ADMIN_QUEUE_SIZE = 4_096;
-
-    /// The budget of the readers behind `Consume` streams is the produce budget divided by this.
-    private static final int CONSUME_BUDGET_DIVISOR = 2;
 
     /// Larger than the maximum number of watches. Each watch is queued at most once, as is the
     /// partition count notifier.
@@ -143,6 +145,7 @@ public final class ServiceWiring implements AutoCloseable {
     private final RequestResources resources;
     private final RequestPartitionResolver resolver;
     private final PeerClient peers;
+    private final ClientConnectionRegistry connections;
     private final LeaderRouter router;
     private final OffsetLookupService offsets;
 
@@ -194,14 +197,20 @@ public final class ServiceWiring implements AutoCloseable {
     /// @param clients the budgets of the client listener
     /// @param nodes the budgets of the internal listener
     /// @param consume the heap limit for large batches that `Consume` streams have read ahead
+    /// @param consumeStreams for the read-ahead credit of `Consume` streams
+    /// @param subscriptions for the subscriptions of all fetch streams
+    /// @param fetchSessions for Kafka's fetch sessions
+    /// @param grpcBuffers for what gRPC calls have received and their handlers have not
+    /// @param kafkaBuffers for what was read from Kafka connections before reading was paused
     public record Budgets(
             ListenerMemoryBudgets clients,
             ListenerMemoryBudgets nodes,
-            FetchMemoryLimiter consume) {
-
-        static Budgets of(MemoryLimits limits) {
-            return new Budgets(limits.forClients(), limits.forNodes(), limits.forConsumeStreams());
-        }
+            FetchMemoryLimiter consume,
+            MemoryBudget consumeStreams,
+            MemoryBudget subscriptions,
+            MemoryBudget fetchSessions,
+            MemoryBudget grpcBuffers,
+            MemoryBudget kafkaBuffers) {
 
         long sumOfFetchMemory(ToLongFunction<FetchMemoryLimiter> value) {
             return Stream.of(clients.fetch(), nodes.fetch(), consume).mapToLong(value).sum();
@@ -233,6 +242,8 @@ public final class ServiceWiring implements AutoCloseable {
         configs = new EffectiveConfigs(dependencies.config());
         var quotas = new QuotaEnforcer(timers::schedule, StreamTimer::nowMs, streams, metrics);
         subscribe(quotas);
+        connections = new ClientConnectionRegistry(nodeId);
+        subscribe(connections);
         resources =
                 new RequestResources(
                         limits,
@@ -263,7 +274,8 @@ public final class ServiceWiring implements AutoCloseable {
                         access,
                         limits,
                         configs,
-                        offsets);
+                        offsets,
+                        quotas);
 
         var producerIds =
                 new ProducerIdService(
@@ -301,6 +313,7 @@ public final class ServiceWiring implements AutoCloseable {
                         quorum,
                         groups,
                         transactions.service(),
+                        budgets.fetchSessions(),
                         timers);
     }
 
@@ -331,7 +344,6 @@ public final class ServiceWiring implements AutoCloseable {
     }
 
     private FetchService wireFetch() {
-        var subscriptionMemory = MemoryLimits.of(dependencies.config()).forSubscriptions();
         var fetch =
                 new FetchService(
                         resolver,
@@ -340,7 +352,7 @@ public final class ServiceWiring implements AutoCloseable {
                         peers,
                         partitionCounts,
                         resources,
-                        subscriptionMemory,
+                        budgets.subscriptions(),
                         workers,
                         timers,
                         streams);
@@ -390,8 +402,7 @@ public final class ServiceWiring implements AutoCloseable {
         var consumeStreams =
                 new ConsumeStreamFactory(
                         inProcessServer,
-                        new MemoryBudget(
-                                budgets.clients().produce().limitBytes() / CONSUME_BUDGET_DIVISOR),
+                        budgets.consumeStreams(),
                         budgets.consume(),
                         resources,
                         streams,
@@ -474,9 +485,15 @@ public final class ServiceWiring implements AutoCloseable {
                         dependencies.identity()::clockWarning);
         serveOnBothListeners(
                 new ExplainGrpcHandler(explain, status.health(), calls("explain")).bindService());
+        var connectionList =
+                new ConnectionListService(
+                        nodeId, dependencies.metadata(), access, connections, peers);
         serveOnBothListeners(
                 new ClusterStatusGrpcHandler(
-                                status.statusService(), status.health(), calls("status"))
+                                status.statusService(),
+                                status.health(),
+                                connectionList,
+                                calls("status"))
                         .bindService());
         return status;
     }
@@ -513,7 +530,19 @@ public final class ServiceWiring implements AutoCloseable {
 
     /// Returns the gRPC services of the client listener.
     public List<ServerServiceDefinition> services() {
-        return List.copyOf(services);
+        var quota = new RequestQuotaInterceptor(resources.quotas());
+        var identifier = new ConnectionIdentifier();
+        return services.stream()
+                .map(service -> ServerInterceptors.intercept(service, quota, identifier))
+                .toList();
+    }
+
+    ClientConnectionRegistry connections() {
+        return connections;
+    }
+
+    QuotaEnforcer quotas() {
+        return resources.quotas();
     }
 
     /// Returns the gRPC services of the internal listener, which handle requests that other nodes
@@ -532,11 +561,11 @@ public final class ServiceWiring implements AutoCloseable {
                         state,
                         listener.authentication(),
                         budgets.of(listener.peerType()),
+                        budgets.kafkaBuffers(),
                         resources.quotas(),
                         workers,
                         admin,
                         metrics,
-                        listener.maxConnections(),
                         Math.max(listener.maxMessageBytes(), NodeChannels.MAX_MESSAGE_BYTES),
                         isInternal),
                 streams,

@@ -14,7 +14,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
+import java.math.BigDecimal;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 
 /// The `weir quota` command group, which limits the throughput of clients.
@@ -22,7 +24,7 @@ import java.util.TreeMap;
         name = "quota",
         mixinStandardHelpOptions = true,
         description =
-                "Limits the throughput of users and client ids on each node; see"
+                "Limits the throughput, requests and connections of clients on each node; see"
                         + " docs/guides/quotas.md.",
         footer = {
             "",
@@ -34,6 +36,9 @@ import java.util.TreeMap;
 final class QuotaCommand extends Subcommand.Group {
     private static final String PRODUCER_RATE = QuotaKey.PRODUCER_BYTE_RATE.configName();
     private static final String CONSUMER_RATE = QuotaKey.CONSUMER_BYTE_RATE.configName();
+    private static final String REQUEST_TIME = QuotaKey.REQUEST_PERCENTAGE.configName();
+    private static final String MUTATION_RATE = QuotaKey.CONTROLLER_MUTATION_RATE.configName();
+    private static final String CONNECTION_RATE = QuotaKey.CONNECTION_CREATION_RATE.configName();
     private static final String DEFAULT = "<default>";
 
     @Override
@@ -57,7 +62,10 @@ final class QuotaCommand extends Subcommand.Group {
                 "  weir quota set --user alice --producer-byte-rate 10MiB --consumer-byte-rate"
                         + " 50MiB",
                 "  weir quota set --default-user --producer-byte-rate 1MiB",
-                "  weir quota set --user alice --client-id reports --consumer-byte-rate 5MiB"
+                "  weir quota set --user alice --client-id reports --consumer-byte-rate 5MiB",
+                "  weir quota set --default-user --request-percentage 50",
+                "  weir quota set --user ci --controller-mutation-rate 10",
+                "  weir quota set --default-ip --connection-creation-rate 100"
             })
     static final class SetQuota extends AbstractSecurityCommand {
         @Mixin private QuotaEntityOptions options = new QuotaEntityOptions();
@@ -76,6 +84,24 @@ final class QuotaCommand extends Subcommand.Group {
                 description = "The bytes per second that may be fetched from each node.")
         private @Nullable Long consumerRate;
 
+        @Option(
+                names = "--request-percentage",
+                paramLabel = "PERCENT",
+                description = "The time for requests on each node, in percent of one thread.")
+        private @Nullable Double requestTime;
+
+        @Option(
+                names = "--controller-mutation-rate",
+                paramLabel = "N",
+                description = "The partitions per second that may be created or deleted.")
+        private @Nullable Double mutationRate;
+
+        @Option(
+                names = "--connection-creation-rate",
+                paramLabel = "N",
+                description = "The connections per second that an IP address may open to a node.")
+        private @Nullable Long connectionRate;
+
         @Override
         void run(SecurityAdmin security) {
             var entity = options.entity();
@@ -91,8 +117,19 @@ final class QuotaCommand extends Subcommand.Group {
             if (consumerRate != null) {
                 change.putSet(CONSUMER_RATE, consumerRate.doubleValue());
             }
+            if (requestTime != null) {
+                change.putSet(REQUEST_TIME, requestTime);
+            }
+            if (mutationRate != null) {
+                change.putSet(MUTATION_RATE, mutationRate);
+            }
+            if (connectionRate != null) {
+                change.putSet(CONNECTION_RATE, connectionRate.doubleValue());
+            }
             if (change.getSetCount() == 0) {
-                throw options.invalid("specify --producer-byte-rate or --consumer-byte-rate");
+                throw options.invalid(
+                        "specify --producer-byte-rate, --consumer-byte-rate, --request-percentage,"
+                                + " --controller-mutation-rate or --connection-creation-rate");
             }
             security.alterQuotas(List.of(change.build()));
             show(
@@ -127,6 +164,15 @@ final class QuotaCommand extends Subcommand.Group {
         @Option(names = "--consumer-byte-rate", description = "Remove this limit.")
         private boolean isConsumerRate;
 
+        @Option(names = "--request-percentage", description = "Remove this limit.")
+        private boolean isRequestTime;
+
+        @Option(names = "--controller-mutation-rate", description = "Remove this limit.")
+        private boolean isMutationRate;
+
+        @Option(names = "--connection-creation-rate", description = "Remove this limit.")
+        private boolean isConnectionRate;
+
         @Option(names = "--if-exists", description = "Succeed also if there is no such limit.")
         private boolean isOptional;
 
@@ -157,9 +203,14 @@ final class QuotaCommand extends Subcommand.Group {
         }
 
         private boolean isSelected(String key) {
-            return (!isProducerRate && !isConsumerRate)
-                    || (isProducerRate && key.equals(PRODUCER_RATE))
-                    || (isConsumerRate && key.equals(CONSUMER_RATE));
+            var selected =
+                    Map.of(
+                            PRODUCER_RATE, isProducerRate,
+                            CONSUMER_RATE, isConsumerRate,
+                            REQUEST_TIME, isRequestTime,
+                            MUTATION_RATE, isMutationRate,
+                            CONNECTION_RATE, isConnectionRate);
+            return !selected.containsValue(true) || selected.getOrDefault(key, false);
         }
     }
 
@@ -184,25 +235,44 @@ final class QuotaCommand extends Subcommand.Group {
             return;
         }
         var table = new TextTable("USER", "CLIENT ID", "QUOTA", "LIMIT PER NODE");
+        var addresses = new TextTable("IP ADDRESS", "QUOTA", "LIMIT PER NODE");
         for (var quotas : all) {
             var entity = quotas.getEntity();
-            new TreeMap<>(quotas.getLimitsMap())
-                    .forEach(
-                            (key, limit) ->
-                                    table.add(
-                                            entity.hasDefaultUser()
-                                                    ? DEFAULT
-                                                    : entity.getUserName(),
-                                            entity.hasDefaultClientId()
-                                                    ? DEFAULT
-                                                    : entity.getClientId(),
-                                            key,
-                                            key.equals(PRODUCER_RATE) || key.equals(CONSUMER_RATE)
-                                                    ? ConfigUnit.BYTES.format(limit.longValue())
-                                                            + "/s"
-                                                    : limit.toString()));
+            for (var entry : new TreeMap<>(quotas.getLimitsMap()).entrySet()) {
+                var limit = format(entry.getKey(), entry.getValue());
+                if (isAddress(quotas)) {
+                    addresses.add(
+                            entity.hasDefaultIp() ? DEFAULT : entity.getIp(),
+                            entry.getKey(),
+                            limit);
+                } else {
+                    table.add(
+                            entity.hasDefaultUser() ? DEFAULT : entity.getUserName(),
+                            entity.hasDefaultClientId() ? DEFAULT : entity.getClientId(),
+                            entry.getKey(),
+                            limit);
+                }
+            }
         }
-        table.print(command.out());
+        long addressCount = all.stream().filter(QuotaCommand::isAddress).count();
+        if (addressCount == 0 || addressCount < all.size()) {
+            table.print(command.out());
+        }
+        if (addressCount > 0) {
+            addresses.print(command.out());
+        }
+    }
+
+    private static boolean isAddress(EntityQuotas quotas) {
+        return quotas.getEntity().hasIp() || quotas.getEntity().hasDefaultIp();
+    }
+
+    private static String format(String key, double limit) {
+        if (key.equals(PRODUCER_RATE) || key.equals(CONSUMER_RATE)) {
+            return ConfigUnit.BYTES.format((long) limit) + "/s";
+        }
+        return BigDecimal.valueOf(limit).stripTrailingZeros().toPlainString()
+                + (key.equals(REQUEST_TIME) ? "%" : "/s");
     }
 
     private static JsonBuilder json(EntityQuotas quotas) {
@@ -216,6 +286,8 @@ final class QuotaCommand extends Subcommand.Group {
                 .put("user", entity.hasUserName() ? entity.getUserName() : null)
                 .put("defaultUser", entity.hasDefaultUser())
                 .put("clientId", entity.hasClientId() ? entity.getClientId() : null)
-                .put("defaultClientId", entity.hasDefaultClientId());
+                .put("defaultClientId", entity.hasDefaultClientId())
+                .put("ip", entity.hasIp() ? entity.getIp() : null)
+                .put("defaultIp", entity.hasDefaultIp());
     }
 }

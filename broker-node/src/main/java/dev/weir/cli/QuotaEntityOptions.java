@@ -2,6 +2,7 @@
 package dev.weir.cli;
 
 import dev.weir.api.v1.QuotaEntity;
+import dev.weir.broker.admin.IpLiterals;
 
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,17 @@ final class QuotaEntityOptions {
             description = "The quota of each client id that has none of its own.")
     private boolean isDefaultClientId;
 
+    @Option(
+            names = "--ip",
+            paramLabel = "ADDRESS",
+            description = "The connection quota of this IP address.")
+    private @Nullable String ip;
+
+    @Option(
+            names = "--default-ip",
+            description = "The connection quota of each IP address that has none of its own.")
+    private boolean isDefaultIp;
+
     @Spec(Spec.Target.MIXEE)
     @SuppressWarnings("NullAway.Init") // set by picocli
     private CommandSpec spec;
@@ -45,7 +57,9 @@ final class QuotaEntityOptions {
     ///
     /// @throws ParameterException if the options name none, or contradict each other
     QuotaEntity entity() {
-        if ((user != null && isDefaultUser) || (clientId != null && isDefaultClientId)) {
+        if ((user != null && isDefaultUser)
+                || (clientId != null && isDefaultClientId)
+                || (ip != null && isDefaultIp)) {
             throw invalid("a name cannot be combined with its default");
         }
         var entity = QuotaEntity.newBuilder();
@@ -59,8 +73,15 @@ final class QuotaEntityOptions {
         } else if (isDefaultClientId) {
             entity.setDefaultClientId(true);
         }
+        if (ip != null) {
+            entity.setIp(IpLiterals.canonical(ip).orElse(ip));
+        } else if (isDefaultIp) {
+            entity.setDefaultIp(true);
+        }
         if (entity.build().equals(QuotaEntity.getDefaultInstance())) {
-            throw invalid("specify --user, --default-user, --client-id or --default-client-id");
+            throw invalid(
+                    "specify --user, --default-user, --client-id, --default-client-id, --ip or"
+                            + " --default-ip");
         }
         return entity.build();
     }

@@ -5,10 +5,14 @@ import dev.weir.api.v1.ScramCredentialInfo;
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.client.SecurityAdmin;
 
+import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -17,7 +21,7 @@ import java.util.stream.Collectors;
         name = "user",
         mixinStandardHelpOptions = true,
         description = {
-            "Manages the users that log in with a password.",
+            "Manages the users that log in with a password, and blocks users of any kind.",
             "A user with a certificate or a token need not be created. Permissions are granted with"
                     + " 'weir acl'."
         },
@@ -36,6 +40,9 @@ final class UserCommand extends Subcommand.Group {
                 new Subcommand("set-password", SetPassword::new),
                 new Subcommand("delete", Delete::new),
                 new Subcommand("list", ListUsers::new),
+                new Subcommand("block", UserBlockCommands.Block::new),
+                new Subcommand("unblock", UserBlockCommands.Unblock::new),
+                new Subcommand("blocked", UserBlockCommands.Blocked::new),
                 new Subcommand("whoami", WhoAmI::new));
     }
 
@@ -79,6 +86,7 @@ final class UserCommand extends Subcommand.Group {
                 "",
                 "Examples:",
                 "  weir user set-password alice",
+                "  weir user set-password alice --current-password-file old     as alice",
                 "  weir user set-password billing --password-file /run/secrets/billing"
             })
     static final class SetPassword extends AbstractSecurityCommand {
@@ -90,9 +98,22 @@ final class UserCommand extends Subcommand.Group {
 
         @Mixin private PasswordOption password = new PasswordOption();
 
+        @Option(
+                names = "--current-password-file",
+                paramLabel = "FILE",
+                description =
+                        "Read your current password from this file, to change your own password"
+                                + " without any permission.")
+        private @Nullable Path currentFile;
+
         @Override
         void run(SecurityAdmin security) {
-            var warnings = security.setPassword(name, password.read(name)).getWarningsList();
+            var response =
+                    currentFile == null
+                            ? security.setPassword(name, password.read(name))
+                            : security.changeOwnPassword(
+                                    name, PasswordOption.readFrom(currentFile), password.read(name));
+            var warnings = response.getWarningsList();
             warn(warnings);
             print(
                     JsonBuilder.object().put("user", name).put("warnings", warnings),

@@ -3,9 +3,11 @@ package dev.weir.broker.console;
 
 import com.sun.net.httpserver.HttpHandler;
 
+import dev.weir.broker.admission.ConnectionAdmission;
+import dev.weir.broker.admission.ConnectionSlot;
 import dev.weir.broker.metrics.ConnectionRefusals;
-import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.metrics.RefusalCause;
+import dev.weir.broker.net.ClientConnectionRegistry;
 import dev.weir.broker.net.ProtocolDetector;
 
 import io.netty.channel.Channel;
@@ -40,26 +42,23 @@ public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol
                                             .getInt())
                     .collect(Collectors.toUnmodifiableSet());
 
+    /// Leaves room for the connections that have not logged in, which have their own limit.
+    private static final int MAX_BROWSERS =
+            HttpListener.MAX_CONNECTIONS + ConnectionAdmission.MAX_PENDING;
+
     private final HttpHandler console;
     private final Function<Channel, @Nullable SSLSession> sessions;
-    private final NodeMetrics metrics;
     private final ConnectionRefusals refusals;
-    private final int maxClientConnections;
     private final AtomicInteger browsers = new AtomicInteger();
 
     /// @param sessions returns a connection's TLS session, or null if it is plaintext
-    /// @param maxClientConnections the limit that browsers share with the listener's other clients
     public BrowserProtocol(
             ConsoleServer console,
             Function<Channel, @Nullable SSLSession> sessions,
-            NodeMetrics metrics,
-            ConnectionRefusals refusals,
-            int maxClientConnections) {
+            ConnectionRefusals refusals) {
         this.console = console::handle;
         this.sessions = sessions;
-        this.metrics = metrics;
         this.refusals = refusals;
-        this.maxClientConnections = maxClientConnections;
     }
 
     @Override
@@ -69,14 +68,9 @@ public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol
 
     @Override
     public ChannelHandler handler(Channel channel) {
-        int clientCount = metrics.connections(1);
+        ClientConnectionRegistry.identifyProtocol(channel, "console");
         int browserCount = browsers.incrementAndGet();
-        channel.closeFuture()
-                .addListener(
-                        _ -> {
-                            metrics.connections(-1);
-                            browsers.decrementAndGet();
-                        });
+        channel.closeFuture().addListener(_ -> browsers.decrementAndGet());
         var session = sessions.apply(channel);
         if (session == null) {
             refusals.record(RefusalCause.PLAINTEXT, channel.remoteAddress());
@@ -85,12 +79,12 @@ public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol
                     refusals,
                     browser -> browser.reject(400, "The console requires TLS: use https://"));
         }
-        if (clientCount > maxClientConnections || browserCount > HttpListener.MAX_CONNECTIONS) {
+        if (browserCount > MAX_BROWSERS && !ConnectionSlot.of(channel).isSuperUser()) {
             refusals.record(RefusalCause.CONNECTION_LIMIT, channel.remoteAddress());
             return new BrowserConnection(
                     channel,
                     refusals,
-                    browser -> browser.reject(503, "The node has too many connections"));
+                    browser -> browser.reject(503, HttpListener.TOO_MANY_CONNECTIONS));
         }
         return new BrowserConnection(
                 channel, refusals, browser -> BrowserExchange.serveAll(browser, session, console));

@@ -37,6 +37,7 @@ public final class ExpiringStream<Q, A>
     private final Login login;
     private final AtomicBoolean isClosed = new AtomicBoolean();
     private volatile boolean isExpired;
+    private volatile boolean isBlocked;
     private volatile OpenStreamRegistry.@Nullable Stream stream;
 
     // Confined to the event loop.
@@ -65,7 +66,13 @@ public final class ExpiringStream<Q, A>
             ServerCallHandler<Q, A> next) {
         var handler = Contexts.interceptCall(context.withValue(CURRENT, this), this, headers, next);
         var eventLoop = AuthenticationInterceptor.channel(this).eventLoop();
-        var watch = authentication.watch(login, () -> eventLoop.execute(this::expire));
+        var watch =
+                authentication.watch(
+                        login,
+                        () -> {
+                            isBlocked = authentication.isBlocked(login);
+                            eventLoop.execute(this::expire);
+                        });
         return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(handler) {
             @Override
             public void onCancel() {
@@ -131,6 +138,9 @@ public final class ExpiringStream<Q, A>
     }
 
     private String cause() {
+        if (isBlocked) {
+            return "an administrator has blocked this user";
+        }
         return switch (login.mechanism()) {
             case CERTIFICATE -> "the client certificate has expired";
             case BEARER -> "the token has expired";

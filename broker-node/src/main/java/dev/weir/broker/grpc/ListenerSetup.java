@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
+import dev.weir.broker.admission.ConnectionAdmission;
+import dev.weir.broker.admission.ConnectionSlot;
 import dev.weir.broker.config.Listener;
+import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.metrics.ConnectionRefusals;
 import dev.weir.broker.metrics.RefusalCause;
+import dev.weir.broker.net.ClientConnectionRegistry;
 import dev.weir.broker.net.ProtocolDetector;
 import dev.weir.broker.tls.TlsAcceptor;
 
@@ -19,19 +23,30 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Everything that a listener applies to its connections besides gRPC: TLS, the limit for each
-/// address, and the other protocols on its port. Thread-safe.
+/// Everything that a listener applies to its connections besides gRPC: TLS, the limits on
+/// connections, and the other protocols on its port. Thread-safe.
 public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
+    /// The attribute of a call that holds the slot of its connection.
+    static final Attributes.Key<ConnectionSlot> SLOT = Attributes.Key.create("weir-slot");
+
+    private final ConnectionAdmission admission;
     private final @Nullable TlsAcceptor tls;
     private final ConnectionRefusals refusals;
     private final @Nullable AddressLimiter sockets;
     private final List<ProtocolDetector.AlternateProtocol> protocols;
 
+    /// Null at the internal listener.
+    private volatile @Nullable Clients clients;
+
+    private record Clients(QuotaEnforcer quotas, ClientConnectionRegistry connections) {}
+
     private ListenerSetup(
+            ConnectionAdmission admission,
             @Nullable TlsAcceptor tls,
             ConnectionRefusals refusals,
             @Nullable AddressLimiter sockets,
             List<ProtocolDetector.AlternateProtocol> protocols) {
+        this.admission = admission;
         this.tls = tls;
         this.refusals = refusals;
         this.sockets = sockets;
@@ -43,6 +58,7 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
     /// @param maxPerAddress the connection limit for each IP address, or null
     /// @param protocols the protocols besides gRPC
     public static ListenerSetup plaintext(
+            ConnectionAdmission admission,
             ConnectionRefusals refusals,
             @Nullable Integer maxPerAddress,
             List<ProtocolDetector.AlternateProtocol> protocols) {
@@ -50,6 +66,7 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
         var all = new ArrayList<>(protocols);
         all.add(new UnexpectedTls(refusals));
         return new ListenerSetup(
+                admission,
                 null,
                 refusals,
                 maxPerAddress == null ? null : new AddressLimiter(Integer.MAX_VALUE, maxPerAddress),
@@ -58,22 +75,26 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
 
     /// Returns the setup of a listener with TLS. The listener closes `tls` when it stops.
     ///
-    /// @param maxConnections the listener's connection limit
     /// @param maxPerAddress the connection limit for each IP address, or null
     /// @param protocols the protocols besides gRPC
     public static ListenerSetup tls(
+            ConnectionAdmission admission,
             TlsAcceptor tls,
-            int maxConnections,
             @Nullable Integer maxPerAddress,
             List<ProtocolDetector.AlternateProtocol> protocols) {
-        // The protocols enforce maxConnections with their own errors, once they are detected. This
-        // limit only bounds the sockets that never get that far, so it leaves room for handshakes
-        // that replace others.
+        // Handshakes and established connections have their own limits. This one only bounds the
+        // sockets that they have replaced and that are not closed yet.
         var sockets =
                 new AddressLimiter(
-                        maxConnections + 2 * tls.maxHandshakes(),
+                        admission.capacity() + 2 * tls.maxHandshakes(),
                         maxPerAddress == null ? Integer.MAX_VALUE : maxPerAddress);
-        return new ListenerSetup(tls, tls.refusals(), sockets, protocols);
+        return new ListenerSetup(admission, tls, tls.refusals(), sockets, protocols);
+    }
+
+    /// Applies `connection_creation_rate` to new connections, and tracks those that are admitted.
+    /// Call it before the listener starts.
+    public void serveClients(QuotaEnforcer quotas, ClientConnectionRegistry connections) {
+        clients = new Clients(quotas, connections);
     }
 
     @Override
@@ -81,6 +102,15 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
         if (!(connection.remoteAddress() instanceof InetSocketAddress peer)) {
             refuse(connection);
             return;
+        }
+        var served = clients;
+        if (served != null) {
+            if (!served.quotas().tryAdmitConnection(peer.getAddress())) {
+                refusals.record(RefusalCause.CONNECTION_RATE, peer);
+                refuse(connection);
+                return;
+            }
+            served.connections().add(connection, peer);
         }
         if (sockets != null) {
             var limit = sockets.add(peer.getAddress());
@@ -91,9 +121,16 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
             }
             connection.closeFuture().addListener(_ -> sockets.remove(peer.getAddress()));
         }
-        if (tls != null) {
-            tls.accept(connection);
+        if (tls == null) {
+            admission.register(connection);
+        } else {
+            tls.accept(connection, () -> admission.register(connection));
         }
+    }
+
+    @Override
+    public void onFirstBytes(Channel connection) {
+        admission.onFirstBytes(connection);
     }
 
     private static void refuse(Channel connection) {
@@ -103,17 +140,21 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
 
     @Override
     public Attributes onHttp2(ChannelHandlerContext detector, GrpcHttp2ConnectionHandler http2) {
-        if (tls == null) {
-            return Attributes.EMPTY;
+        var slot = ConnectionSlot.of(detector.channel());
+        if (!slot.isAdmitted()) {
+            var gate = new Http2LoginGate(slot, http2, admission.acceptsTokens());
+            detector.pipeline().addAfter(detector.name(), null, gate);
         }
         if (limitsHttp2Abuse()) {
             var guard = new Http2AbuseGuard(detector.channel(), http2, refusals);
             detector.pipeline().addAfter(detector.name(), null, guard);
         }
         var session = TlsAcceptor.sessionOf(detector.channel());
-        return session == null
-                ? Attributes.EMPTY
-                : Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session).build();
+        var attributes = Attributes.newBuilder().set(SLOT, slot);
+        if (session != null) {
+            attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session);
+        }
+        return attributes.build();
     }
 
     /// Returns whether connections get an [Http2AbuseGuard]. Those of nodes do not, because they

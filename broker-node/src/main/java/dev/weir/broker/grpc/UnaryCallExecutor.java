@@ -28,8 +28,9 @@ public record UnaryCallExecutor(String api, Executor pool, RequestResources reso
             Function<RequestContext, CompletionStage<T>> handler) {
         var caller = CallerInterceptor.caller();
         ((ServerCallStreamObserver<T>) responseObserver).setOnCancelHandler(() -> {});
+        Runnable work = () -> invoke(responseObserver, caller, handler);
         try {
-            pool.execute(Context.current().wrap(() -> invoke(responseObserver, caller, handler)));
+            pool.execute(Context.current().wrap(() -> resources.quotas().runTimed(caller, work)));
         } catch (RejectedExecutionException full) {
             fail(responseObserver, caller, full);
         }

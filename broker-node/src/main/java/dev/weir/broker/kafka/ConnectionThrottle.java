@@ -3,6 +3,7 @@ package dev.weir.broker.kafka;
 
 import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.limits.Throttle;
+import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.mailbox.StreamTimer;
@@ -26,7 +27,10 @@ import java.util.concurrent.TimeUnit;
 /// most [#MAX_FETCH_DELAY_MS] and then gets an empty response, so it cannot time out or hold up the
 /// heartbeats behind it.
 ///
-/// Event loop only, except for [#onResponse].
+/// `request_percentage` delays the reading of every request. `controller_mutation_rate` rejects a
+/// change of topics, or delays it if the request's version has no error for that.
+///
+/// Event loop only, except for [#onResponse] and [#runTimed].
 final class ConnectionThrottle {
 
     /// Limits `throttle_time_ms`, because a client's own pause does not end when its quota is
@@ -39,6 +43,7 @@ final class ConnectionThrottle {
     private final QuotaEnforcer quotas;
     private final Throttle produce;
     private final Throttle fetch;
+    private final Throttle requestTime;
 
     /// The client id of the latest request, which stands for that of an unread one.
     private String clientId = "";
@@ -61,6 +66,7 @@ final class ConnectionThrottle {
         this.quotas = quotas;
         this.produce = quotas.throttle(QuotaKey.PRODUCER_BYTE_RATE, caller, clientId);
         this.fetch = quotas.throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, clientId);
+        this.requestTime = quotas.throttle(QuotaKey.REQUEST_PERCENTAGE, caller, clientId);
     }
 
     /// Wraps the final Produce and Fetch handlers of a listener, so that a gateway's request is
@@ -80,25 +86,52 @@ final class ConnectionThrottle {
                             var inFlight = (InFlightRequest) call;
                             inFlight.throttle().handleFetch(request, inFlight, next);
                         });
+        MutationThrottle.wrapHandlers(handlers);
+    }
+
+    QuotaEnforcer quotas() {
+        return quotas;
     }
 
     void onRequest(String requestClientId) {
         clientId = requestClientId;
     }
 
-    /// Returns whether the next Produce request may be read.
+    /// Returns whether the next request may be read.
     ///
     /// @param retry if not, run on the event loop when the caller should ask again
-    boolean tryReadProduce(Runnable retry) {
-        if (isDraining) {
-            return true;
-        }
-        produce.setClient(host.caller(), clientId);
-        if (produce.tryAdmit(() -> host.execute(this::resumeRead))) {
+    boolean tryRead(short apiKey, Runnable retry) {
+        if (isDraining
+                || ((apiKey != KafkaApi.PRODUCE.key() || tryAdmit(produce))
+                        && (!isTimed() || tryAdmit(requestTime)))) {
             return true;
         }
         pausedRead = retry;
         return false;
+    }
+
+    private boolean tryAdmit(Throttle throttle) {
+        throttle.setClient(host.caller(), clientId);
+        return throttle.tryAdmit(() -> host.execute(this::resumeRead));
+    }
+
+    /// Returns whether `request_percentage` may apply. Clients that have yet to log in are exempt,
+    /// because they would share one quota, and any of them could delay the logins of the others.
+    private boolean isTimed() {
+        return quotas.isActive(QuotaKey.REQUEST_PERCENTAGE)
+                && (host.context().authentication().allowsAnonymous()
+                        || !host.caller().principal().equals(Principal.ANONYMOUS));
+    }
+
+    /// Runs a part of a request on this thread, and counts its time against `request_percentage`.
+    /// Thread-safe.
+    void runTimed(String requestClientId, Runnable work) {
+        if (isTimed()) {
+            requestTime.setClient(host.caller(), requestClientId);
+            requestTime.runTimed(work);
+        } else {
+            work.run();
+        }
     }
 
     boolean isReadPaused() {
@@ -200,6 +233,9 @@ final class ConnectionThrottle {
             fetched.setThrottleTimeMs(
                     (int) Math.min(waitMs > 0 ? waitMs : fetch.delayMs(), MAX_FETCH_DELAY_MS));
         }
+        long delayMs = MutationThrottle.throttleTimeMs(response, quotas, host.caller());
+        ThrottleTimeField.raise(
+                response, isTimed() ? Math.max(delayMs, requestTime.delayMs()) : delayMs);
     }
 
     private static long recordBytes(FetchResponseData response) {
@@ -216,5 +252,6 @@ final class ConnectionThrottle {
         pausedRead = null;
         produce.close();
         fetch.close();
+        requestTime.close();
     }
 }

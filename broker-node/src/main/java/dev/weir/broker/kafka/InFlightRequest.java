@@ -309,7 +309,7 @@ final class InFlightRequest implements KafkaCall {
 
     @Override
     public FetchMemoryLimiter.Lease leaseFetchMemory() {
-        return fetchMemory().lease(host::closeSlowConsumer);
+        return fetchMemory().lease(caller.owner(), host::closeSlowConsumer);
     }
 
     /// Releases the memory of a request that will never be started.
@@ -352,7 +352,7 @@ final class InFlightRequest implements KafkaCall {
     /// Runs a step of the handler, and closes the connection if it fails.
     void runGuarded(Runnable work) {
         try {
-            work.run();
+            host.throttle().runTimed(clientId(), work);
         } catch (RuntimeException | Error e) {
             LOG.error("Failed to handle a Kafka {} request", registration.api(), e);
             disconnect(INTERNAL_ERROR_CAUSE, "the request handler failed");

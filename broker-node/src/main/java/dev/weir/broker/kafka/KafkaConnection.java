@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.admission.ConnectionSlot;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.limits.ReceiveBufferAccount;
+import dev.weir.broker.net.ClientConnectionRegistry;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.common.ResourceOwner;
 import dev.weir.mailbox.SerialExecutor;
 import dev.weir.mailbox.StreamTimer;
 
@@ -56,6 +60,10 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     private final KafkaListenerContext context;
     private final KafkaHandlerRegistry handlers;
     private volatile RequestContext caller;
+
+    /// The owner of `caller`, or null if it has not been computed yet.
+    private @Nullable ResourceOwner owner;
+
     private final OpenStreamRegistry streams;
     private final SerialExecutor orderedExecutor;
     private final ResponseQueue responses = new ResponseQueue();
@@ -65,6 +73,9 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
 
     /// Received bytes that have not been processed yet.
     private final ArrayDeque<ByteBuf> inbound = new ArrayDeque<>();
+
+    /// The charge for `inbound`; null while that is empty.
+    private @Nullable ReceiveBufferAccount inboundAccount;
 
     private final ConnectionLogin.@Nullable Shared logins;
 
@@ -79,6 +90,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     private boolean isProcessing;
     private boolean isStopping;
     private boolean isOpen;
+    private boolean isIdentified;
     private final ConnectionTimeouts timeouts = new ConnectionTimeouts(StreamTimer.nowMs());
     private @Nullable ChannelHandlerContext handlerContext;
 
@@ -113,10 +125,8 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         isOpen = true;
         streams.add(this);
 
-        boolean isOverLimit = context.addConnections(1) > context.maxConnections();
-        if (isOverLimit) {
-            context.metrics().connectionRejected();
-        }
+        context.addConnections(1);
+        boolean isOverLimit = ConnectionSlot.of(ctx.channel()).isRejected();
         isStopping = isOverLimit || context.state().rejection().isPresent();
         if (isStopping) {
             var _ = ctx.close();
@@ -156,8 +166,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         streams.remove(this);
         context.addConnections(-1);
 
-        inbound.forEach(ByteBuf::release);
-        inbound.clear();
+        discardInbound();
         frames.close();
         if (next != null) {
             next.discard();
@@ -237,7 +246,45 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
             }
         }
         isProcessing = false;
+        chargeInbound();
         handlerContext().channel().config().setAutoRead(!isReadPaused || isStopping);
+    }
+
+    /// Charges the buffers that remain while reading is paused, and disconnects if they do not fit.
+    /// Those of clients that have not logged in are limited by the number of such connections.
+    private void chargeInbound() {
+        while (!inbound.isEmpty() && !inbound.element().isReadable()) {
+            inbound.remove().release();
+        }
+        if (inbound.isEmpty()) {
+            discardInbound();
+            return;
+        }
+        if (login != null && login.isRestricted()) {
+            return;
+        }
+        if (inboundAccount == null) {
+            inboundAccount = new ReceiveBufferAccount(context.buffers().forOwner(owner()));
+        }
+        if (!inboundAccount.update(inbound.stream().mapToLong(ByteBuf::capacity).sum())) {
+            LOG.atWarn()
+                    .addKeyValue("client", caller.address())
+                    .log(
+                            "Closing the connection of a Kafka client: too many connections of its"
+                                    + " user have requests that wait to be read. Use fewer"
+                                    + " connections, or increase WEIR_HEAP");
+            discardInbound();
+            disconnect("request", "no memory for the unread requests");
+        }
+    }
+
+    private void discardInbound() {
+        inbound.forEach(ByteBuf::release);
+        inbound.clear();
+        if (inboundAccount != null) {
+            inboundAccount.shrinkTo(0);
+            inboundAccount = null;
+        }
     }
 
     private void setReadPaused(boolean isPaused) {
@@ -282,7 +329,8 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         next = null;
         inFlight.add(call);
         inFlightBytes += call.sizeBytes();
-        call.start(responses.add());
+        var slot = responses.add();
+        throttle.runTimed(call.clientId(), () -> call.start(slot));
     }
 
     /// Closes the connection after its pending responses. Event loop only.
@@ -381,6 +429,9 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
             timeouts.recordActivity(StreamTimer.nowMs());
         }
         var partial = isReadPaused ? null : frames.partialFrame();
+        if (partial != null && ConnectionTimeouts.isAhead(partial, StreamTimer.nowMs())) {
+            partial.startWaiting(StreamTimer.nowMs());
+        }
         if (partial != null && ConnectionTimeouts.isTooSlow(partial, StreamTimer.nowMs())) {
             LOG.atWarn()
                     .addKeyValue("client", caller.address())
@@ -417,15 +468,17 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     /// Makes later requests run as the client that has logged in, or that a gateway has named.
     void setCaller(RequestContext client) {
         caller = client;
+        isIdentified = true;
+        ClientConnectionRegistry.identify(handlerContext().channel(), client);
     }
 
     /// Returns the caller with the client id of a request that starts now. Later requests are
     /// assumed to have the same one until their headers are read. Event loop only.
     RequestContext identifyClient(String clientId) {
         var current = caller;
-        if (!current.clientId().equals(clientId)) {
+        if (!isIdentified || !current.clientId().equals(clientId)) {
             current = current.withClientId(clientId);
-            caller = current;
+            setCaller(current);
         }
         return current;
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.mailbox.StreamTimer;
 
@@ -9,8 +8,11 @@ import io.netty.buffer.ByteBuf;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.Objects;
+
 /// Splits the byte stream of a Kafka connection into requests. It reads the length and the API key,
-/// and acquires the request's memory from the budget for that API before it reads any further.
+/// and then acquires memory from the budget for that API as the request's bytes arrive. A client
+/// that only announces a size therefore holds none.
 ///
 /// Not thread-safe: used only on the connection's event loop.
 final class RequestFrameReader {
@@ -32,9 +34,8 @@ final class RequestFrameReader {
 
     private int prefixBytes;
     private @Nullable RequestFrame frame;
-    private MemoryBudget.@Nullable Waiter waiter;
+    private @Nullable RequestFrameCharge charge;
     private boolean isWaiting;
-    private boolean isEnded;
 
     /// Creates a reader.
     ///
@@ -55,13 +56,17 @@ final class RequestFrameReader {
         return frame;
     }
 
-    /// Consumes at least one byte, and none beyond the current request.
+    /// Consumes at least one byte, and none beyond the current request, unless it must wait for
+    /// memory.
     ///
     /// @return the request, if it is complete now; the caller must release its memory
     @Nullable RequestFrame read(ByteBuf bytes) {
         var current = frame;
         if (current == null) {
             readPrefix(bytes);
+            return null;
+        }
+        if (!acquireMemory(current.arrayBytesFor(bytes))) {
             return null;
         }
         try {
@@ -74,7 +79,19 @@ final class RequestFrameReader {
             return null;
         }
         frame = null;
+        charge = null;
         return current;
+    }
+
+    private boolean acquireMemory(int arrayBytes) {
+        var current = Objects.requireNonNull(charge);
+        if (current.tryGrowTo(arrayBytes)) {
+            return true;
+        }
+        isWaiting = true;
+        context.metrics().budgetWait();
+        current.awaitGrowthTo(arrayBytes, host::execute, this::onMemoryGranted);
+        return false;
     }
 
     private void readPrefix(ByteBuf bytes) {
@@ -106,35 +123,29 @@ final class RequestFrameReader {
     }
 
     private void startFrame(short apiKey, int sizeBytes) {
+        var login = host.login();
+        if (login != null && !login.mayRead(apiKey, sizeBytes)) {
+            return;
+        }
         if (apiKey != KafkaApi.PRODUCE.key() && !checkLength(sizeBytes, MAX_NON_PRODUCE_BYTES)) {
             return;
         }
-        if (apiKey == KafkaApi.PRODUCE.key()
-                && context.quotas().isActive()
-                && !host.throttle().tryReadProduce(() -> onQuotaAvailable(apiKey, sizeBytes))) {
+        if (context.quotas().isActive()
+                && !host.throttle().tryRead(apiKey, () -> onQuotaAvailable(apiKey, sizeBytes))) {
             isWaiting = true;
             return;
         }
-        var budget = context.budget(apiKey);
-        var login = host.login();
+        var budget = context.budget(apiKey).forOwner(host.owner());
         if (login != null && login.isRestricted()) {
-            if (sizeBytes > ConnectionLogin.MAX_REQUEST_BYTES) {
-                login.refuseOversized();
-                return;
-            }
             budget = login.budget();
         }
         int capacityBytes = Math.min(sizeBytes, context.maxFrameBytes());
-        var memory = new RequestMemoryTracker(budget, capacityBytes);
         boolean isSmall = apiKey != KafkaApi.PRODUCE.key() && sizeBytes <= MAX_SMALL_BYTES;
-        if (isSmall ? budget.tryAcquireAhead(capacityBytes) : budget.tryAcquire(capacityBytes)) {
-            frame = new RequestFrame(apiKey, sizeBytes, capacityBytes, memory, StreamTimer.nowMs());
-            return;
-        }
-        isWaiting = true;
-        context.metrics().budgetWait();
-        Runnable admitted = () -> onMemoryGranted(apiKey, sizeBytes, capacityBytes, memory);
-        waiter = budget.await(capacityBytes, () -> host.execute(admitted));
+        var started = new RequestFrameCharge(budget, capacityBytes, isSmall);
+        charge = started;
+        frame =
+                new RequestFrame(
+                        apiKey, sizeBytes, capacityBytes, started.memory(), StreamTimer.nowMs());
     }
 
     private void onQuotaAvailable(short apiKey, int sizeBytes) {
@@ -143,25 +154,16 @@ final class RequestFrameReader {
         onAdmitted.run();
     }
 
-    private void onMemoryGranted(
-            short apiKey, int sizeBytes, int capacityBytes, RequestMemoryTracker memory) {
-        if (isEnded) {
-            memory.releaseAll();
-            return;
-        }
+    private void onMemoryGranted() {
         isWaiting = false;
-        frame = new RequestFrame(apiKey, sizeBytes, capacityBytes, memory, StreamTimer.nowMs());
         onAdmitted.run();
     }
 
     /// Releases the memory of a partial request and stops waiting for memory.
     void close() {
-        isEnded = true;
-        if (waiter != null) {
-            waiter.cancel();
-        }
-        if (frame != null) {
-            frame.memory().releaseAll();
+        if (charge != null) {
+            charge.cancel();
+            charge = null;
             frame = null;
         }
     }

@@ -18,7 +18,10 @@ final class ManifestCodec {
     private static final String KIND = "BKUP";
 
     /// The format version of the whole backup, including its segment files.
-    private static final int VERSION = 2;
+    private static final int VERSION = 3;
+
+    /// The version of a backup without blocked users and quotas for IP addresses.
+    private static final int VERSION_WITHOUT_BLOCKS = 2;
 
     /// The version of a backup without ACLs and quotas. Older releases can read it, and refuse a
     /// backup whose ACLs they would drop.
@@ -36,10 +39,11 @@ final class ManifestCodec {
                             .formatted(json.length, ChecksummedFrame.MAX_PAYLOAD_BYTES));
         }
         var security = manifest.security();
+        if (security == null || security.isEmpty()) {
+            return ChecksummedFrame.encode(KIND, VERSION_WITHOUT_SECURITY, json);
+        }
         return ChecksummedFrame.encode(
-                KIND,
-                security == null || security.isEmpty() ? VERSION_WITHOUT_SECURITY : VERSION,
-                json);
+                KIND, security.hasBlocksOrAddresses() ? VERSION : VERSION_WITHOUT_BLOCKS, json);
     }
 
     /// Decodes the contents of `file`.

@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Gatherers;
 
@@ -41,7 +42,7 @@ final class SecurityCopier {
         this.retrier = retrier.withRemedy(REMEDY);
     }
 
-    /// Returns all ACLs and quotas.
+    /// Returns all ACLs, quotas and blocked users.
     SecurityBackup read() {
         return retrier.call(
                 "read the ACLs and quotas",
@@ -54,7 +55,9 @@ final class SecurityCopier {
                                                                 .toList(),
                                                         admin.listQuotas().stream()
                                                                 .map(SecurityCopier::entry)
-                                                                .toList()))
+                                                                .toList(),
+                                                        unlessOutdated(admin::listBlockedUsers)
+                                                                .orElse(List.of())))
                                 .orElse(SecurityBackup.EMPTY));
     }
 
@@ -91,14 +94,26 @@ final class SecurityCopier {
             var matchesNothing = AclBindingFilter.newBuilder().setPrincipal("none").build();
             retrier.run("restore the ACLs", () -> admin.deleteAcls(List.of(matchesNothing)));
         }
+        if (!backup.blockedUsers().isEmpty()) {
+            var nobody = List.of(UUID.randomUUID().toString());
+            retrier.run("restore the blocked users", () -> admin.unblockUsers(nobody));
+        }
         if (!backup.quotas().isEmpty()) {
             var noChange = change(backup.quotas().getFirst()).toBuilder().clearSet().build();
             retrier.run("restore the quotas", () -> admin.alterQuotas(List.of(noChange)));
         }
     }
 
-    /// Sets the quotas and creates the missing ACLs, beginning with those that deny. Idempotent.
+    /// Blocks the users, sets the quotas and creates the missing ACLs, beginning with those that
+    /// deny. Idempotent.
     void write(SecurityBackup backup) {
+        backup.blockedUsers().stream()
+                .gather(Gatherers.windowFixed(ITEMS_PER_REQUEST))
+                .forEachOrdered(
+                        names ->
+                                retrier.run(
+                                        "restore the blocked users",
+                                        () -> admin.blockUsers(names)));
         backup.quotas().stream()
                 .map(SecurityCopier::change)
                 .gather(Gatherers.windowFixed(ITEMS_PER_REQUEST))
@@ -146,6 +161,8 @@ final class SecurityCopier {
                 entity.hasDefaultUser(),
                 entity.hasClientId() ? entity.getClientId() : null,
                 entity.hasDefaultClientId(),
+                entity.hasIp() ? entity.getIp() : null,
+                entity.hasDefaultIp(),
                 new TreeMap<>(quotas.getLimitsMap()));
     }
 
@@ -172,6 +189,11 @@ final class SecurityCopier {
             entity.setClientId(quota.clientId());
         } else if (quota.isDefaultClientId()) {
             entity.setDefaultClientId(true);
+        }
+        if (quota.ip() != null) {
+            entity.setIp(quota.ip());
+        } else if (quota.isDefaultIp()) {
+            entity.setDefaultIp(true);
         }
         return QuotaAlteration.newBuilder().setEntity(entity).putAllSet(quota.limits()).build();
     }

@@ -4,6 +4,8 @@ package dev.weir.broker.grpc.admin;
 import dev.weir.api.v1.AclBinding;
 import dev.weir.api.v1.AlterQuotasRequest;
 import dev.weir.api.v1.AlterQuotasResponse;
+import dev.weir.api.v1.BlockUsersRequest;
+import dev.weir.api.v1.BlockUsersResponse;
 import dev.weir.api.v1.CreateAclsRequest;
 import dev.weir.api.v1.CreateAclsResponse;
 import dev.weir.api.v1.CreateUserRequest;
@@ -15,6 +17,8 @@ import dev.weir.api.v1.DeleteUserResponse;
 import dev.weir.api.v1.EntityQuotas;
 import dev.weir.api.v1.ListAclsRequest;
 import dev.weir.api.v1.ListAclsResponse;
+import dev.weir.api.v1.ListBlockedUsersRequest;
+import dev.weir.api.v1.ListBlockedUsersResponse;
 import dev.weir.api.v1.ListQuotasRequest;
 import dev.weir.api.v1.ListQuotasResponse;
 import dev.weir.api.v1.ListUsersRequest;
@@ -23,12 +27,15 @@ import dev.weir.api.v1.QuotaEntity;
 import dev.weir.api.v1.SecurityServiceGrpc;
 import dev.weir.api.v1.SetPasswordRequest;
 import dev.weir.api.v1.SetPasswordResponse;
+import dev.weir.api.v1.UnblockUsersRequest;
+import dev.weir.api.v1.UnblockUsersResponse;
 import dev.weir.api.v1.UserDescription;
 import dev.weir.api.v1.WhoAmIRequest;
 import dev.weir.api.v1.WhoAmIResponse;
 import dev.weir.broker.admin.AclService;
 import dev.weir.broker.admin.AdminServices;
 import dev.weir.broker.admin.QuotaService;
+import dev.weir.broker.admin.UserBlockService;
 import dev.weir.broker.admin.UserService;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.security.RequestContext;
@@ -66,12 +73,14 @@ public final class SecurityGrpcHandler extends SecurityServiceGrpc.SecurityServi
             Context.keyWithDefault("weir-exposed", false);
 
     private final UserService users;
+    private final UserBlockService blocks;
     private final AclService acls;
     private final QuotaService quotas;
     private final UnaryCallExecutor calls;
 
     private SecurityGrpcHandler(AdminServices services, UnaryCallExecutor calls) {
         users = services.users();
+        blocks = services.blocks();
         acls = services.acls();
         quotas = services.quotas();
         this.calls = calls;
@@ -120,9 +129,16 @@ public final class SecurityGrpcHandler extends SecurityServiceGrpc.SecurityServi
                     var response =
                             SetPasswordResponse.newBuilder()
                                     .addAllWarnings(passwordWarnings(caller));
-                    return users.setPassword(
-                                    request.getName(), new Secret<>(request.getPassword()), caller)
-                            .thenApply(offset -> response.setMetadataOffset(offset).build());
+                    var password = new Secret<>(request.getPassword());
+                    var changed =
+                            request.getCurrentPassword().isEmpty()
+                                    ? users.setPassword(request.getName(), password, caller)
+                                    : users.changeOwnPassword(
+                                            request.getName(),
+                                            new Secret<>(request.getCurrentPassword()),
+                                            password,
+                                            caller);
+                    return changed.thenApply(offset -> response.setMetadataOffset(offset).build());
                 });
     }
 
@@ -142,6 +158,33 @@ public final class SecurityGrpcHandler extends SecurityServiceGrpc.SecurityServi
     public void listUsers(ListUsersRequest request, StreamObserver<ListUsersResponse> observer) {
         calls.execute(
                 observer, caller -> CompletableFuture.completedStage(userPage(request, caller)));
+    }
+
+    @Override
+    public void blockUsers(BlockUsersRequest request, StreamObserver<BlockUsersResponse> observer) {
+        calls.execute(
+                observer,
+                caller -> {
+                    var response = BlockUsersResponse.newBuilder().addAllWarnings(warnings(caller));
+                    return blocks.setBlocked(request.getNamesList(), true, caller)
+                            .thenApply(offset -> response.setMetadataOffset(offset).build());
+                });
+    }
+
+    @Override
+    public void unblockUsers(
+            UnblockUsersRequest request, StreamObserver<UnblockUsersResponse> observer) {
+        calls.execute(
+                observer,
+                caller -> blocks.setBlocked(request.getNamesList(), false, caller),
+                offset -> UnblockUsersResponse.newBuilder().setMetadataOffset(offset).build());
+    }
+
+    @Override
+    public void listBlockedUsers(
+            ListBlockedUsersRequest request, StreamObserver<ListBlockedUsersResponse> observer) {
+        calls.execute(
+                observer, caller -> CompletableFuture.completedStage(blockedPage(request, caller)));
     }
 
     @Override
@@ -214,6 +257,23 @@ public final class SecurityGrpcHandler extends SecurityServiceGrpc.SecurityServi
                         user -> user);
         return ListUsersResponse.newBuilder()
                 .addAllUsers(page.items())
+                .setNextPageToken(page.nextToken())
+                .build();
+    }
+
+    private ListBlockedUsersResponse blockedPage(
+            ListBlockedUsersRequest request, RequestContext caller) {
+        var after =
+                ListPage.keyOf(request.getPageToken(), UserDescription.parser())
+                        .map(UserDescription::getName)
+                        .orElse("");
+        var page =
+                ListPage.of(
+                        blocks.list(after, caller),
+                        request.getPageSize(),
+                        name -> UserDescription.newBuilder().setName(name).build());
+        return ListBlockedUsersResponse.newBuilder()
+                .addAllNames(page.items())
                 .setNextPageToken(page.nextToken())
                 .build();
     }

@@ -121,6 +121,11 @@ final class SecurityMessages {
             case QuotaEntity.Default _ -> entity.setDefaultClientId(true);
             case QuotaEntity.Named(var name) -> entity.setClientId(name);
         }
+        switch (quotas.entity().ip()) {
+            case QuotaEntity.Absent _ -> {}
+            case QuotaEntity.Default _ -> entity.setDefaultIp(true);
+            case QuotaEntity.Named(var name) -> entity.setIp(name);
+        }
         var message = EntityQuotas.newBuilder().setEntity(entity);
         quotas.limits().forEach((key, limit) -> message.putLimits(key.configName(), limit));
         return message.build();
@@ -140,7 +145,13 @@ final class SecurityMessages {
                             defaultPart(message.getDefaultClientId(), "default_client_id");
                     case CLIENT_ID -> new QuotaEntity.Named(message.getClientId());
                 };
-        return new QuotaEntity(user, clientId);
+        var ip =
+                switch (message.getAddressCase()) {
+                    case ADDRESS_NOT_SET -> QuotaEntity.ABSENT;
+                    case DEFAULT_IP -> defaultPart(message.getDefaultIp(), "default_ip");
+                    case IP -> new QuotaEntity.Named(message.getIp());
+                };
+        return new QuotaEntity(user, clientId, ip);
     }
 
     static QuotaChange change(QuotaAlteration message) {

@@ -8,6 +8,8 @@ import dev.weir.api.v1.DescribeNodesRequest;
 import dev.weir.api.v1.DescribeNodesResponse;
 import dev.weir.api.v1.ListChangesRequest;
 import dev.weir.api.v1.ListChangesResponse;
+import dev.weir.api.v1.ListConnectionsRequest;
+import dev.weir.api.v1.ListConnectionsResponse;
 import dev.weir.api.v1.SearchGroupsRequest;
 import dev.weir.api.v1.SearchGroupsResponse;
 import dev.weir.api.v1.SearchTopicsRequest;
@@ -17,15 +19,17 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.health.HealthService;
 import dev.weir.broker.status.ClusterStatusService;
+import dev.weir.broker.status.ConnectionListService;
 import dev.weir.broker.status.GroupSearch;
 import dev.weir.broker.status.SearchQuery;
 import dev.weir.broker.status.TopicSearch;
 import dev.weir.broker.status.wire.ListChangesCodec;
+import dev.weir.broker.status.wire.ListConnectionsCodec;
 
 import io.grpc.stub.StreamObserver;
 
 /// Implements the `weir.v1.ClusterStatusService` gRPC API: node descriptions, topic and group
-/// searches, group lag, and the history of metadata changes.
+/// searches, group lag, the history of metadata changes, and client connections.
 public final class ClusterStatusGrpcHandler
         extends ClusterStatusServiceGrpc.ClusterStatusServiceImplBase {
 
@@ -35,10 +39,15 @@ public final class ClusterStatusGrpcHandler
 
     private final ClusterStatusService statusService;
     private final HealthService health;
+    private final ConnectionListService connections;
     private final UnaryCallExecutor calls;
 
     public ClusterStatusGrpcHandler(
-            ClusterStatusService statusService, HealthService health, UnaryCallExecutor calls) {
+            ClusterStatusService statusService,
+            HealthService health,
+            ConnectionListService connections,
+            UnaryCallExecutor calls) {
+        this.connections = connections;
         this.health = health;
         this.statusService = statusService;
         this.calls = calls;
@@ -85,6 +94,25 @@ public final class ClusterStatusGrpcHandler
                 responseObserver,
                 caller -> statusService.changes(query(request), caller),
                 ListChangesCodec::response);
+    }
+
+    @Override
+    public void listConnections(
+            ListConnectionsRequest request,
+            StreamObserver<ListConnectionsResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller -> connections.list(query(request), caller),
+                ListConnectionsCodec::response);
+    }
+
+    private static ConnectionListService.Query query(ListConnectionsRequest request) {
+        return new ConnectionListService.Query(
+                request.getUser(),
+                request.getAddress(),
+                request.getClientId(),
+                request.getNodeId(),
+                limit(request.getMax(), DEFAULT_ROWS));
     }
 
     private static SearchQuery<TopicSearch.Filter, TopicSearch.Order> query(

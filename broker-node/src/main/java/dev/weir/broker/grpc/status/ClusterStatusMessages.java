@@ -18,6 +18,7 @@ import dev.weir.broker.status.SearchQuery;
 import dev.weir.broker.status.TopicSearch;
 import dev.weir.broker.status.core.LagTrend;
 import dev.weir.broker.status.wire.NodeStatusCodec;
+import dev.weir.broker.status.wire.ResourceUsageCodec;
 
 /// Converts the results of cluster status queries (nodes, topics, groups, metadata changes) to
 /// protobuf responses.
@@ -56,6 +57,8 @@ final class ClusterStatusMessages {
             process.directories()
                     .forEach(each -> message.addDirectories(NodeStatusCodec.directory(each)));
             process.traffic().forEach(each -> message.addTraffic(NodeStatusCodec.traffic(each)));
+            process.resources()
+                    .forEach(each -> message.addResources(ResourceUsageCodec.write(each)));
         }
         return message.build();
     }

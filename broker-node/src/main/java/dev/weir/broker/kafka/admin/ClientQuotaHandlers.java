@@ -36,6 +36,7 @@ record ClientQuotaHandlers(QuotaService quotas) {
     private static final String USER = "user";
     private static final String CLIENT_ID = "client-id";
     private static final String IP = "ip";
+    private static final Set<String> TYPES = Set.of(USER, CLIENT_ID, IP);
 
     private static final byte MATCH_EXACT = 0;
     private static final byte MATCH_DEFAULT = 1;
@@ -65,7 +66,7 @@ record ClientQuotaHandlers(QuotaService quotas) {
         var filters = new HashMap<String, Predicate<QuotaEntity.Part>>();
         for (var component : request.components()) {
             var type = component.entityType();
-            if (!Set.of(USER, CLIENT_ID, IP).contains(type)) {
+            if (!TYPES.contains(type)) {
                 // The code is Kafka's.
                 var code = type.isEmpty() ? Errors.INVALID_REQUEST : Errors.UNSUPPORTED_VERSION;
                 return failure(new KafkaAdminError(code, unsupportedType(type)));
@@ -82,7 +83,7 @@ record ClientQuotaHandlers(QuotaService quotas) {
         var entries =
                 all.filter(
                                 each ->
-                                        !filters.containsKey(IP)
+                                        filters.getOrDefault(IP, unfiltered).test(each.entity().ip())
                                                 && filters.getOrDefault(USER, unfiltered)
                                                         .test(each.entity().user())
                                                 && filters.getOrDefault(CLIENT_ID, unfiltered)
@@ -98,7 +99,8 @@ record ClientQuotaHandlers(QuotaService quotas) {
                     "a filter needs a name if, and only if, it matches exactly");
         }
         return switch (component.matchType()) {
-            case MATCH_EXACT, MATCH_DEFAULT -> part(component.match())::equals;
+            case MATCH_EXACT, MATCH_DEFAULT ->
+                    part(component.entityType(), component.match())::equals;
             case MATCH_ANY -> part -> !(part instanceof QuotaEntity.Absent);
             default -> throw KafkaAdminError.invalid("unknown match type " + component.matchType());
         };
@@ -109,6 +111,7 @@ record ClientQuotaHandlers(QuotaService quotas) {
         var entry = new DescribeClientQuotasResponseData.EntryData();
         addPart(entry, USER, quota.entity().user());
         addPart(entry, CLIENT_ID, quota.entity().clientId());
+        addPart(entry, IP, quota.entity().ip());
         quota.limits()
                 .forEach(
                         (key, value) ->
@@ -194,16 +197,17 @@ record ClientQuotaHandlers(QuotaService quotas) {
         var parts = new HashMap<String, QuotaEntity.Part>();
         for (var each : entry.entity()) {
             var type = each.entityType();
-            if (!type.equals(USER) && !type.equals(CLIENT_ID)) {
+            if (!TYPES.contains(type)) {
                 throw KafkaAdminError.invalid(unsupportedType(type));
             }
-            if (parts.put(type, part(each.entityName())) != null) {
+            if (parts.put(type, part(type, each.entityName())) != null) {
                 throw KafkaAdminError.invalid("the entity has the type " + type + " twice");
             }
         }
         return new QuotaEntity(
                 parts.getOrDefault(USER, QuotaEntity.ABSENT),
-                parts.getOrDefault(CLIENT_ID, QuotaEntity.ABSENT));
+                parts.getOrDefault(CLIENT_ID, QuotaEntity.ABSENT),
+                parts.getOrDefault(IP, QuotaEntity.ABSENT));
     }
 
     private static SortedMap<QuotaKey, Optional<Double>> values(
@@ -220,7 +224,7 @@ record ClientQuotaHandlers(QuotaService quotas) {
                 throw KafkaAdminError.invalid(
                         "unknown quota "
                                 + MessageSanitizer.quote(op.key())
-                                + "; use producer_byte_rate or consumer_byte_rate");
+                                + "; docs/guides/quotas.md lists the keys");
             }
         }
         return values;
@@ -244,13 +248,14 @@ record ClientQuotaHandlers(QuotaService quotas) {
         result.setErrorCode(error.code()).setErrorMessage(error.message());
     }
 
-    private static QuotaEntity.Part part(@Nullable String name) {
-        return name == null ? QuotaEntity.DEFAULT : new QuotaEntity.Named(name);
+    private static QuotaEntity.Part part(String type, @Nullable String name) {
+        var part = name == null ? QuotaEntity.DEFAULT : new QuotaEntity.Named(name);
+        return type.equals(IP) ? QuotaService.canonicalIp(part) : part;
     }
 
     private static String unsupportedType(String type) {
         return "Weir has no quotas for the entity type "
                 + MessageSanitizer.quote(type)
-                + "; use user or client-id";
+                + "; use user, client-id or ip";
     }
 }

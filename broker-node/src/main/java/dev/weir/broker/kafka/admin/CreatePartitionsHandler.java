@@ -6,10 +6,13 @@ import dev.weir.broker.admin.TopicAdminService.AlterRequest;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.kafka.EntriesByKey;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
+import dev.weir.broker.kafka.MutationThrottle;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsAssignment;
@@ -18,6 +21,7 @@ import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
 import org.apache.kafka.common.protocol.Errors;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -30,21 +34,24 @@ record CreatePartitionsHandler(TopicAdminService topics, KafkaClusterView node)
 
     @Override
     public void handle(CreatePartitionsRequestData request, KafkaCall call) {
+        var entries =
+                new EntriesByKey<>(
+                        request.topics(), Comparator.comparing(CreatePartitionsTopic::name));
         new AdminBatch<CreatePartitionsTopic, CreatePartitionsTopicResult>(
-                        topic -> addPartitions(topic, request, call),
+                        topic -> addPartitions(topic, entries.isRepeated(topic), request, call),
                         (topic, error) -> errorResult(topic, error.asLookup()))
                 .executeAndRespond(
                         call,
-                        request.topics().stream()
-                                .map(topic -> request.topics().find(topic.name()))
-                                .distinct()
-                                .toList(),
+                        entries.distinct(),
                         results -> new CreatePartitionsResponseData().setResults(results));
     }
 
     private CompletionStage<CreatePartitionsTopicResult> addPartitions(
-            CreatePartitionsTopic topic, CreatePartitionsRequestData request, KafkaCall call) {
-        if (request.topics().findAll(topic.name()).size() > 1) {
+            CreatePartitionsTopic topic,
+            boolean isRepeated,
+            CreatePartitionsRequestData request,
+            KafkaCall call) {
+        if (isRepeated) {
             throw KafkaAdminError.invalid("the topic appears more than once in the request");
         }
         var existing = node.metadata().view(call.caller()).findTopic(topic.name());
@@ -68,7 +75,9 @@ record CreatePartitionsHandler(TopicAdminService topics, KafkaClusterView node)
                         error.isPresent() || assignment.stream().allMatch(node::isWholeCluster)
                                 ? List.of()
                                 : assignment);
-        return topics.alter(
+        boolean mayReject = MutationThrottle.mayReject(KafkaApi.CREATE_PARTITIONS, call);
+        return topics.rejectingOverQuota(mayReject)
+                .alter(
                         new RequestedTopic.ByName(topic.name()),
                         requested,
                         AdminBatch.caller(call, request.timeoutMs()))

@@ -7,20 +7,25 @@ import dev.weir.broker.admin.TopicAdminService.NewTopic;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.kafka.EntriesByKey;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.broker.kafka.MutationThrottle;
 import dev.weir.broker.metadata.TopicMetadata;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
 import org.apache.kafka.common.protocol.Errors;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,14 +45,14 @@ record CreateTopicsHandler(AdminServices adminServices, KafkaClusterView node)
 
     @Override
     public void handle(CreateTopicsRequestData request, KafkaCall call) {
+        var entries =
+                new EntriesByKey<>(request.topics(), Comparator.comparing(CreatableTopic::name));
         new AdminBatch<CreatableTopic, CreatableTopicResult>(
-                        topic -> create(topic, request, call), CreateTopicsHandler::errorResult)
+                        topic -> create(topic, entries.isRepeated(topic), request, call),
+                        CreateTopicsHandler::errorResult)
                 .executeAndRespond(
                         call,
-                        request.topics().stream()
-                                .map(topic -> request.topics().find(topic.name()))
-                                .distinct()
-                                .toList(),
+                        entries.distinct(),
                         results -> {
                             var response = new CreateTopicsResponseData();
                             response.topics().addAll(results);
@@ -56,8 +61,11 @@ record CreateTopicsHandler(AdminServices adminServices, KafkaClusterView node)
     }
 
     private CompletionStage<CreatableTopicResult> create(
-            CreatableTopic topic, CreateTopicsRequestData request, KafkaCall call) {
-        if (request.topics().findAll(topic.name()).size() > 1) {
+            CreatableTopic topic,
+            boolean isRepeated,
+            CreateTopicsRequestData request,
+            KafkaCall call) {
+        if (isRepeated) {
             throw KafkaAdminError.invalid("the topic appears more than once in the request");
         }
         if (topic.name().equals(METADATA_TOPIC)) {
@@ -85,13 +93,14 @@ record CreateTopicsHandler(AdminServices adminServices, KafkaClusterView node)
         }
         return adminServices
                 .topics()
+                .rejectingOverQuota(MutationThrottle.mayReject(KafkaApi.CREATE_TOPICS, call))
                 .create(newTopic(topic, configs, request.validateOnly()), caller)
                 .thenApply(created -> result(created.topic(), configs, caller));
     }
 
     /// Checks the parts of an assignment that exist only in Kafka's request format.
     private static Optional<KafkaAdminError> findAssignmentError(CreatableTopic topic) {
-        var assignments = topic.assignments();
+        var assignments = sortedAssignments(topic);
         if (assignments.isEmpty()) {
             return Optional.empty();
         }
@@ -102,7 +111,8 @@ record CreateTopicsHandler(AdminServices adminServices, KafkaClusterView node)
                             "with a replica assignment, the number of partitions and the"
                                     + " replication factor must be -1"));
         }
-        return IntStream.range(0, assignments.size()).allMatch(i -> assignments.find(i) != null)
+        return IntStream.range(0, assignments.size())
+                        .allMatch(i -> assignments.get(i).partitionIndex() == i)
                 ? Optional.empty()
                 : Optional.of(
                         new KafkaAdminError(
@@ -111,11 +121,17 @@ record CreateTopicsHandler(AdminServices adminServices, KafkaClusterView node)
                                         .formatted(assignments.size() - 1)));
     }
 
+    private static List<CreatableReplicaAssignment> sortedAssignments(CreatableTopic topic) {
+        return topic.assignments().stream()
+                .sorted(Comparator.comparingInt(CreatableReplicaAssignment::partitionIndex))
+                .toList();
+    }
+
     private NewTopic newTopic(
             CreatableTopic topic, Map<String, String> configs, boolean validateOnly) {
         var assignment =
-                IntStream.range(0, topic.assignments().size())
-                        .mapToObj(i -> topic.assignments().find(i).brokerIds())
+                sortedAssignments(topic).stream()
+                        .map(CreatableReplicaAssignment::brokerIds)
                         .toList();
         return new NewTopic(
                 topic.name(),

@@ -2,11 +2,14 @@
 package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.admin.TopicAdminService;
+import dev.weir.broker.kafka.EntriesByKey;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaUuids;
+import dev.weir.broker.kafka.MutationThrottle;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
@@ -14,7 +17,7 @@ import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
 
-import java.util.LinkedHashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
@@ -25,21 +28,26 @@ record DeleteTopicsHandler(TopicAdminService topics)
     /// Earlier versions carry only names, in a separate list.
     private static final int VERSION_WITH_IDS = 6;
 
+    private static final Comparator<DeleteTopicState> KEY_ORDER =
+            Comparator.comparing(DeleteTopicState::topicId)
+                    .thenComparing(DeleteTopicState::name, Comparator.nullsFirst(String::compareTo));
+
     @Override
     public void handle(DeleteTopicsRequestData request, KafkaCall call) {
-        var occurrences = new LinkedHashMap<DeleteTopicState, Integer>();
-        requestedTopics(request, call.version())
-                .forEach(topic -> occurrences.merge(topic, 1, Integer::sum));
+        var entries = new EntriesByKey<>(requestedTopics(request, call.version()), KEY_ORDER);
+        var service =
+                topics.rejectingOverQuota(MutationThrottle.mayReject(KafkaApi.DELETE_TOPICS, call));
         new AdminBatch<DeleteTopicState, DeletableTopicResult>(
                         topic ->
                                 delete(
+                                        service,
                                         topic,
-                                        occurrences.getOrDefault(topic, 0),
+                                        entries.isRepeated(topic),
                                         AdminBatch.caller(call, request.timeoutMs())),
                         (topic, error) -> errorResult(topic, error.asLookup()))
                 .executeAndRespond(
                         call,
-                        occurrences.keySet(),
+                        entries.distinct(),
                         results -> {
                             var response = new DeleteTopicsResponseData();
                             response.responses().addAll(results);
@@ -47,15 +55,18 @@ record DeleteTopicsHandler(TopicAdminService topics)
                         });
     }
 
-    private CompletionStage<DeletableTopicResult> delete(
-            DeleteTopicState topic, int occurrences, RequestContext caller) {
+    private static CompletionStage<DeletableTopicResult> delete(
+            TopicAdminService service,
+            DeleteTopicState topic,
+            boolean isRepeated,
+            RequestContext caller) {
         if ((topic.name() == null) == Uuid.ZERO_UUID.equals(topic.topicId())) {
             throw KafkaAdminError.invalid("specify either the name or the id of a topic");
         }
-        if (occurrences > 1) {
+        if (isRepeated) {
             throw KafkaAdminError.invalid("the topic appears more than once in the request");
         }
-        return topics.delete(key(topic), caller)
+        return service.delete(key(topic), caller)
                 .thenApply(
                         deleted ->
                                 new DeletableTopicResult()

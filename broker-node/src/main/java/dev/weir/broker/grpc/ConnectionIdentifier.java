@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc;
+
+import dev.weir.broker.net.ClientConnectionRegistry;
+import dev.weir.broker.net.ProtocolDetector;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+
+/// Reports the caller of each gRPC call to the [ClientConnectionRegistry]. Stateless.
+public final class ConnectionIdentifier implements ServerInterceptor {
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+        // The console's calls have no connection.
+        var connection = call.getAttributes().get(ProtocolDetector.CHANNEL);
+        if (connection != null) {
+            ClientConnectionRegistry.identify(connection, CallerInterceptor.caller());
+        }
+        return next.startCall(call, headers);
+    }
+}
