@@ -104,6 +104,11 @@ public final class AuthenticationFixture implements AutoCloseable {
         return new AuthenticationFixture(directory, 1, _ -> overrides);
     }
 
+    /// Starts several nodes. Clients connect to the first one by default.
+    public static AuthenticationFixture startNodes(Path directory, int count) throws Exception {
+        return new AuthenticationFixture(directory, count, _ -> Map.of());
+    }
+
     /// Starts three nodes. Clients connect to the first one, which is a Kafka gateway.
     public static AuthenticationFixture startGateway(Path directory, Map<String, String> overrides)
             throws Exception {
@@ -155,6 +160,10 @@ public final class AuthenticationFixture implements AutoCloseable {
         var names = authorized.stream().map(Principal::name).toList();
         authorized.clear();
         return names;
+    }
+
+    public TestCluster cluster() {
+        return cluster;
     }
 
     public int port() {

@@ -532,9 +532,9 @@ class BackupCommandTest {
         assertRefused(() -> restore(""), "missing");
         restore("--exclude damaged").succeeded();
         Files.write(
-                backup.resolve("backup.manifest"), ChecksummedFrame.encode("BKUP", 3, new byte[1]));
-        assertRefused(() -> restore(""), "has backup format 3");
-        assertRefused(() -> create("--topic damaged*"), "has backup format 3");
+                backup.resolve("backup.manifest"), ChecksummedFrame.encode("BKUP", 4, new byte[1]));
+        assertRefused(() -> restore(""), "has backup format 4");
+        assertRefused(() -> create("--topic damaged*"), "has backup format 4");
     }
 
     @Test

@@ -206,6 +206,8 @@ class SecurityCommandsTest {
         admin("acl grant frank --operation read,describe-configs --topic payments").succeeded();
         admin("acl deny frank --write pay* --host ::1").succeeded();
         admin("quota set --default-user --client-id reports --consumer-byte-rate 5MiB").succeeded();
+        admin("quota set --ip ::2 --connection-creation-rate 5").succeeded();
+        admin("user block mallory").succeeded();
 
         assertFails(
                 as(frank, "backup create " + backup),
@@ -233,6 +235,7 @@ class SecurityCommandsTest {
 
             assertThat(rows(run(target, "acl list"))).isEqualTo(rows(admin("acl list")));
             assertThat(rows(run(target, "quota list"))).isEqualTo(rows(admin("quota list")));
+            assertThat(rows(run(target, "user blocked"))).containsExactly("mallory");
 
             run(target, "acl deny * --operation all --topic payments").succeeded();
             assertFails(

@@ -21,11 +21,6 @@ enum AllowedDifference {
                     d.is(ApiKeys.API_VERSIONS)
                             && d.path()
                                     .matches("(api_keys|supported_features|finalized_features).*")),
-    QUOTAS(
-            d ->
-                    d.is(ApiKeys.ALTER_CLIENT_QUOTAS)
-                            && d.has("key", key -> key.asText().equals("request_percentage"))
-                            && d.weirFails(Errors.INVALID_REQUEST)),
     BROKER_LOGGERS(
             d ->
                     d.is(ApiKeys.LIST_CONFIG_RESOURCES)

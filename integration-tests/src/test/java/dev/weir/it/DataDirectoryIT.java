@@ -99,6 +99,10 @@ class DataDirectoryIT {
                 var admin = client.admin();
                 assertThat(admin.describeCluster().featureLevel())
                         .isEqualTo(archive.featureLevel());
+                if (archive.featureLevel() >= FeatureLevelSet.CLIENT_ISOLATION_LEVEL) {
+                    assertThat(admin.security().listBlockedUsers())
+                            .containsExactly("former-alice", "former-bob");
+                }
                 assertTopics(node, admin);
                 assertTransactions(node, admin);
                 assertGroups(admin);

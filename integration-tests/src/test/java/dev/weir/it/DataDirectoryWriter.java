@@ -142,6 +142,7 @@ final class DataDirectoryWriter {
         var security = client.admin().security();
         security.createUser(name, PASSWORD);
         security.createAcls(acls);
+        security.blockUsers(List.of("former-" + name));
         security.alterQuotas(
                 List.of(
                         QuotaAlteration.newBuilder()

@@ -10,6 +10,7 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.security.AccessControl;
@@ -71,7 +72,8 @@ class AdminServicesTest {
                                 BrokerConfig.of(
                                         TestNodeSettings.ofSingleNode(
                                                 directory, UUID.randomUUID()))),
-                        new OffsetLookupService(null, null, null));
+                        new OffsetLookupService(null, null, null),
+                        QuotaEnforcer.none());
     }
 
     @Test

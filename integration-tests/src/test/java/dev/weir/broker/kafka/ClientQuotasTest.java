@@ -557,9 +557,9 @@ class ClientQuotasTest {
 
     @Test
     void refusesQuotasThatWouldNotBeEnforcedAndOnlyValidatesOnRequest() throws Exception {
-        assertRefused(ANONYMOUS, "request_percentage", 50, "request_percentage");
-        assertRefused(ANONYMOUS, "controller_mutation_rate", 5, "controller_mutation_rate");
-        assertRefused(entity("ip", "10.0.0.1"), "connection_creation_rate", 5, "ip");
+        assertRefused(entity("ip", "10.0.0.1"), "request_percentage", 50, "request_percentage");
+        assertRefused(ANONYMOUS, "connection_creation_rate", 5, "only to IP addresses");
+        assertRefused(entity("ip", "example.com"), "connection_creation_rate", 5, "one IP address");
         assertRefused(ANONYMOUS, PRODUCE, 0, PRODUCE);
         var change =
                 new ClientQuotaAlteration(

@@ -110,6 +110,7 @@ record GrpcRows(SecretTopicCluster cluster) {
         return rows(
                 request(AuditServiceGrpc.getListAuditEventsMethod(), ""),
                 request(ClusterStatusServiceGrpc.getDescribeNodesMethod(), ""),
+                request(ClusterStatusServiceGrpc.getListConnectionsMethod(), ""),
                 request(ClusterStatusServiceGrpc.getSearchTopicsMethod(), "").with(LISTS_TOPICS),
                 request(ClusterStatusServiceGrpc.getSearchTopicsMethod(), "name_contains: 'secr'")
                         .with(LISTS_TOPICS),
@@ -287,6 +288,9 @@ record GrpcRows(SecretTopicCluster cluster) {
                         SecurityServiceGrpc.getSetPasswordMethod(),
                         "name: 'carol' password: 'two'"),
                 request(SecurityServiceGrpc.getListUsersMethod(), ""),
+                request(SecurityServiceGrpc.getBlockUsersMethod(), "names: 'mallory'"),
+                request(SecurityServiceGrpc.getListBlockedUsersMethod(), ""),
+                request(SecurityServiceGrpc.getUnblockUsersMethod(), "names: 'mallory'"),
                 request(SecurityServiceGrpc.getDeleteUserMethod(), "name: 'carol'"),
                 request(
                         SecurityServiceGrpc.getCreateAclsMethod(),

@@ -13,6 +13,9 @@ final class Requirements {
             "With `keep_offsets`, also `ALTER_CONFIGS` on the topic.";
     private static final String ANY_TOPIC =
             "Any one topic is enough, and it need not exist (KIP-679).";
+    private static final String OPERATE = "ALTER cluster or OPERATE cluster";
+    private static final String GRANT =
+            "With `GRANT` instead, only the ACLs of those resources.";
     private static final String PATTERN = "A pattern matches only topics with `DESCRIBE`.";
     private static final String VISIBLE_TOPICS = "Shows only topics with `DESCRIBE`.";
     private static final String VISIBLE_GROUPS = "Lists only groups with `DESCRIBE`.";
@@ -105,6 +108,7 @@ final class Requirements {
                         .note(VISIBLE_METADATA),
                 grpc("MetadataService/WatchMetadata", "DESCRIBE cluster").note(VISIBLE_METADATA),
                 grpc("ClusterStatusService/DescribeNodes", "DESCRIBE cluster"),
+                grpc("ClusterStatusService/ListConnections", "DESCRIBE cluster"),
                 grpc("ClusterStatusService/SearchTopics").note(VISIBLE_TOPICS),
                 grpc("ClusterStatusService/SearchGroups").note(VISIBLE_GROUPS),
                 grpc("ClusterStatusService/DescribeGroupProgress", "DESCRIBE group")
@@ -129,7 +133,7 @@ final class Requirements {
                 grpc("AdminService/AlterTopic", "ALTER_CONFIGS topic")
                         .variant("configuration", "set_configs"),
                 grpc("AdminService/DeleteRecords", "DELETE topic"),
-                grpc("AdminService/SalvagePartition", "ALTER cluster", "ALTER topic"),
+                grpc("AdminService/SalvagePartition", OPERATE, "ALTER topic"),
                 grpc("AdminService/DescribeConfigs", "DESCRIBE_CONFIGS topic")
                         .variant("topic", "topic:"),
                 grpc("AdminService/DescribeConfigs", "DESCRIBE_CONFIGS group")
@@ -139,33 +143,34 @@ final class Requirements {
                 grpc("AdminService/AlterConfigs", "ALTER_CONFIGS topic").variant("topic", "topic:"),
                 grpc("AdminService/AlterConfigs", "ALTER_CONFIGS group").variant("group", "group:"),
                 grpc("AdminService/AlterConfigs", "ALTER_CONFIGS cluster")
-                        .variant("cluster or broker", "cluster:"),
+                        .variant("cluster or broker", "cluster:")
+                        .note("`OPERATE` is enough for the keys of draining, balancing and throttling."),
                 grpc("AdminService/DeleteOrphanedPartitions", "DESCRIBE cluster")
                         .variant("listing", ""),
-                grpc("AdminService/DeleteOrphanedPartitions", "ALTER cluster")
+                grpc("AdminService/DeleteOrphanedPartitions", OPERATE)
                         .variant("deleting", "allow_deletion"),
-                grpc("AdminService/ElectLeaders", "ALTER cluster", "DESCRIBE topic")
+                grpc("AdminService/ElectLeaders", OPERATE, "DESCRIBE topic")
                         .note(NAMED_TOPICS),
-                grpc("AdminService/AlterVoters", "ALTER cluster"),
-                grpc("AdminService/ReplaceVoter", "ALTER cluster"),
-                grpc("AdminService/AddVoter", "ALTER cluster"),
-                grpc("AdminService/RemoveVoter", "ALTER cluster"),
-                grpc("AdminService/RemoveBroker", "ALTER cluster"),
-                grpc("AdminService/FinalizeUpgrade", "ALTER cluster"));
+                grpc("AdminService/AlterVoters", OPERATE),
+                grpc("AdminService/ReplaceVoter", OPERATE),
+                grpc("AdminService/AddVoter", OPERATE),
+                grpc("AdminService/RemoveVoter", OPERATE),
+                grpc("AdminService/RemoveBroker", OPERATE),
+                grpc("AdminService/FinalizeUpgrade", OPERATE));
     }
 
     private static List<Requirement> grpcReassignment() {
         return List.of(
-                grpc("ReassignmentService/ReassignPartitions", "ALTER cluster", "DESCRIBE topic"),
+                grpc("ReassignmentService/ReassignPartitions", OPERATE, "DESCRIBE topic"),
                 grpc(
                         "ReassignmentService/ChangeReplicationFactor",
-                        "ALTER cluster",
+                        OPERATE,
                         "DESCRIBE topic"),
-                grpc("ReassignmentService/CancelReassignments", "ALTER cluster", "DESCRIBE topic")
+                grpc("ReassignmentService/CancelReassignments", OPERATE, "DESCRIBE topic")
                         .note(NAMED_TOPICS),
-                grpc("ReassignmentService/BalanceCluster", "ALTER cluster"),
-                grpc("ReassignmentService/DecommissionNode", "ALTER cluster"),
-                grpc("ReassignmentService/CancelDecommission", "ALTER cluster"),
+                grpc("ReassignmentService/BalanceCluster", OPERATE),
+                grpc("ReassignmentService/DecommissionNode", OPERATE),
+                grpc("ReassignmentService/CancelDecommission", OPERATE),
                 grpc("ReassignmentService/ListReassignments", "DESCRIBE cluster")
                         .note(VISIBLE_TOPICS));
     }
@@ -223,11 +228,11 @@ final class Requirements {
                 kafka(KafkaApi.ALTER_CONFIGS, "ALTER_CONFIGS topic").note(CONFIG_SCOPES),
                 kafka(KafkaApi.INCREMENTAL_ALTER_CONFIGS, "ALTER_CONFIGS topic")
                         .note(CONFIG_SCOPES),
-                kafka(KafkaApi.ELECT_LEADERS, "ALTER cluster").note(UNKNOWN_TOPICS),
-                kafka(KafkaApi.ALTER_PARTITION_REASSIGNMENTS, "ALTER cluster").note(UNKNOWN_TOPICS),
+                kafka(KafkaApi.ELECT_LEADERS, OPERATE).note(UNKNOWN_TOPICS),
+                kafka(KafkaApi.ALTER_PARTITION_REASSIGNMENTS, OPERATE).note(UNKNOWN_TOPICS),
                 kafka(KafkaApi.LIST_PARTITION_REASSIGNMENTS, "DESCRIBE cluster")
                         .note(VISIBLE_TOPICS),
-                kafka(KafkaApi.UNREGISTER_BROKER, "ALTER cluster"));
+                kafka(KafkaApi.UNREGISTER_BROKER, OPERATE));
     }
 
     private static List<Requirement> kafkaTransactions() {
@@ -256,20 +261,24 @@ final class Requirements {
     private static List<Requirement> security() {
         return List.of(
                 grpc("SecurityService/WhoAmI"),
+                grpc("SecurityService/BlockUsers", OPERATE),
+                grpc("SecurityService/UnblockUsers", "ALTER cluster"),
+                grpc("SecurityService/ListBlockedUsers", "DESCRIBE cluster"),
                 grpc("SecurityService/CreateUser", "ALTER cluster"),
-                grpc("SecurityService/SetPassword", "ALTER cluster"),
+                grpc("SecurityService/SetPassword", "ALTER cluster")
+                        .note("None for the caller's own password, with `current_password`."),
                 grpc("SecurityService/DeleteUser", "ALTER cluster"),
                 grpc("SecurityService/ListUsers", "DESCRIBE cluster"),
-                grpc("SecurityService/CreateAcls", "ALTER cluster"),
-                grpc("SecurityService/DeleteAcls", "ALTER cluster"),
-                grpc("SecurityService/ListAcls", "DESCRIBE cluster"),
+                grpc("SecurityService/CreateAcls", "ALTER cluster").note(GRANT),
+                grpc("SecurityService/DeleteAcls", "ALTER cluster").note(GRANT),
+                grpc("SecurityService/ListAcls", "DESCRIBE cluster").note(GRANT),
                 grpc("SecurityService/AlterQuotas", "ALTER_CONFIGS cluster"),
                 grpc("SecurityService/ListQuotas", "DESCRIBE_CONFIGS cluster"),
                 kafka(KafkaApi.SASL_HANDSHAKE),
                 kafka(KafkaApi.SASL_AUTHENTICATE),
-                kafka(KafkaApi.DESCRIBE_ACLS, "DESCRIBE cluster"),
-                kafka(KafkaApi.CREATE_ACLS, "ALTER cluster"),
-                kafka(KafkaApi.DELETE_ACLS, "ALTER cluster"),
+                kafka(KafkaApi.DESCRIBE_ACLS, "DESCRIBE cluster").note(GRANT),
+                kafka(KafkaApi.CREATE_ACLS, "ALTER cluster").note(GRANT),
+                kafka(KafkaApi.DELETE_ACLS, "ALTER cluster").note(GRANT),
                 kafka(KafkaApi.DESCRIBE_USER_SCRAM_CREDENTIALS, "DESCRIBE cluster"),
                 kafka(KafkaApi.ALTER_USER_SCRAM_CREDENTIALS, "ALTER cluster"),
                 kafka(KafkaApi.DESCRIBE_CLIENT_QUOTAS, "DESCRIBE_CONFIGS cluster"),
