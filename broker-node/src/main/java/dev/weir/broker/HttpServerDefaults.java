@@ -18,6 +18,8 @@ final class HttpServerDefaults {
                     // The time limit for receiving a request, in seconds, so that a partial request
                     // cannot hold a connection.
                     "sun.net.httpserver.maxReqTime", "30",
+                    // The request line and the headers, in bytes, as with TLS.
+                    "sun.net.httpserver.maxReqHeaderSize", String.valueOf(48 << 10),
                     "jdk.httpserver.maxConnections", String.valueOf(HttpListener.MAX_CONNECTIONS));
 
     private HttpServerDefaults() {}

@@ -5,6 +5,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpsExchange;
 
 import dev.weir.broker.MetricsEndpoint.Refusal;
+import dev.weir.broker.console.HttpListener;
 import dev.weir.broker.console.OriginValidator;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.security.AccessControl;
@@ -42,6 +43,8 @@ record MetricsGate(
             // An open client listener does not open this one.
             case LoginResult.Login login when login.isAnonymous() ->
                     unauthenticated(exchange, LoginFailure.NO_CREDENTIALS);
+            case LoginResult.Login login when !HttpListener.admit(exchange, login.principal()) ->
+                    Optional.of(new Refusal(503, HttpListener.TOO_MANY_CONNECTIONS));
             case LoginResult.Login login -> authorize(exchange, login);
         };
     }

@@ -110,6 +110,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -202,6 +203,7 @@ public final class ServiceWiring implements AutoCloseable {
     /// @param fetchSessions for Kafka's fetch sessions
     /// @param grpcBuffers for what gRPC calls have received and their handlers have not
     /// @param kafkaBuffers for what was read from Kafka connections before reading was paused
+    /// @param onReplicaCount takes the memory of that many partition replicas out of the budgets
     public record Budgets(
             ListenerMemoryBudgets clients,
             ListenerMemoryBudgets nodes,
@@ -210,7 +212,8 @@ public final class ServiceWiring implements AutoCloseable {
             MemoryBudget subscriptions,
             MemoryBudget fetchSessions,
             MemoryBudget grpcBuffers,
-            MemoryBudget kafkaBuffers) {
+            MemoryBudget kafkaBuffers,
+            IntConsumer onReplicaCount) {
 
         long sumOfFetchMemory(ToLongFunction<FetchMemoryLimiter> value) {
             return Stream.of(clients.fetch(), nodes.fetch(), consume).mapToLong(value).sum();

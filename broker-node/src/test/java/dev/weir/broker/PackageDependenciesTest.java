@@ -45,6 +45,7 @@ class PackageDependenciesTest {
                     "error: config",
                     "security: config error metadata metrics",
                     "tls: config error metrics problem security",
+                    "admission: metrics security tls",
                     "limits: error metrics security",
                     "metadata:",
                     // Inter-node communication, which uses gRPC regardless of the client's
@@ -71,19 +72,20 @@ class PackageDependenciesTest {
                     "gateway: coordinator error group limits metrics net routing security"
                             + " transaction",
                     "resend: error fetch",
-                    "audit: admin coordinator error fetch limits metadata produce routing security",
+                    "audit: admin coordinator error fetch limits metadata problem produce routing"
+                            + " security",
                     "explain: admin coordinator error group metadata net routing security GRPC",
                     "status: admin error explain group limits metadata metrics net problem routing"
                             + " security GRPC",
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Protocol adapters.
-                    "grpc: admin audit catalog config coordinator error explain fetch group health"
+                    "grpc: admission admin audit catalog config coordinator error explain fetch group health"
                             + " limits metadata metrics net problem produce reassignment routing"
                             + " security status tls transact transaction GRPC",
-                    "console: catalog error fetch limits metadata metrics net resend security tls"
+                    "console: admission catalog error fetch limits metadata metrics net resend security tls"
                             + " GRPC",
-                    "kafka: admin catalog config coordinator error explain fetch gateway group"
+                    "kafka: admission admin catalog config coordinator error explain fetch gateway group"
                             + " limits metadata metrics net produce reassignment routing security"
                             + " transaction");
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.console;
 
+import dev.weir.broker.admission.ConnectionSlot;
 import dev.weir.broker.metrics.ConnectionRefusals;
 import dev.weir.broker.metrics.RefusalCause;
 
@@ -150,6 +151,10 @@ final class BrowserConnection extends ChannelDuplexHandler {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         close();
+    }
+
+    ConnectionSlot slot() {
+        return ConnectionSlot.of(channel);
     }
 
     InetSocketAddress remoteAddress() {

@@ -7,6 +7,8 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpPrincipal;
 import com.sun.net.httpserver.HttpsExchange;
 
+import dev.weir.broker.admission.ConnectionSlot;
+
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
@@ -47,6 +49,7 @@ final class BrowserExchange extends HttpsExchange {
     private final RequestBody requestBody = new RequestBody();
     private final ResponseBody responseBody = new ResponseBody();
     private int status = -1;
+    private boolean isReused;
 
     /// The rest of a response of fixed length, or -1 if it is a stream.
     private long remainingBytes;
@@ -87,6 +90,9 @@ final class BrowserExchange extends HttpsExchange {
             throw new IOException("the headers have been sent already");
         }
         status = code;
+        // A client that has not logged in is told to disconnect, so that a probe's next request
+        // cannot coincide with the connection's deadline.
+        isReused = isKeepAlive() && slot().isAdmitted();
         remainingBytes = length == 0 ? -1 : Math.max(0, length);
         var response =
                 new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(code));
@@ -96,8 +102,12 @@ final class BrowserExchange extends HttpsExchange {
         } else if (code != 304 && !request.method().equals(HttpMethod.HEAD)) {
             HttpUtil.setContentLength(response, remainingBytes);
         }
-        HttpUtil.setKeepAlive(response, isKeepAlive());
+        HttpUtil.setKeepAlive(response, isReused);
         connection.send(response);
+    }
+
+    ConnectionSlot slot() {
+        return connection.slot();
     }
 
     private boolean isKeepAlive() {
@@ -113,9 +123,11 @@ final class BrowserExchange extends HttpsExchange {
             return false;
         }
         connection.send(LastHttpContent.EMPTY_LAST_CONTENT);
+        // The body is skipped in any case, because closing with unread data may lose the response.
         return isKeepAlive()
                 && !requestBody.isContinueDue()
-                && requestBody.readNBytes(MAX_SKIPPED_BYTES).length < MAX_SKIPPED_BYTES;
+                && requestBody.readNBytes(MAX_SKIPPED_BYTES).length < MAX_SKIPPED_BYTES
+                && isReused;
     }
 
     /// Has no effect; see [#finish].

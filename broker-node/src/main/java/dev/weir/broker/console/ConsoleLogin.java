@@ -67,8 +67,18 @@ public final class ConsoleLogin {
 
     /// Returns the sender of a request.
     ///
-    /// @throws ApiException if its credentials are missing or not accepted
+    /// @throws ApiException if its credentials are missing or not accepted, or if the listener has
+    ///   too many connections
     ConsoleCaller identify(HttpExchange exchange) {
+        var caller = authenticate(exchange);
+        if (!HttpListener.admit(exchange, caller.context().principal())) {
+            throw new ApiException(
+                    ApiError.of(ErrorReason.NODE_OVERLOADED, HttpListener.TOO_MANY_CONNECTIONS));
+        }
+        return caller;
+    }
+
+    private ConsoleCaller authenticate(HttpExchange exchange) {
         var headers = exchange.getRequestHeaders();
         var peer = ConsolePeer.of(exchange);
         boolean isBrowser = OriginValidator.isBrowser(headers);

@@ -3,8 +3,8 @@ package dev.weir.broker.console;
 
 import com.sun.net.httpserver.HttpHandler;
 
-import dev.weir.broker.metrics.RefusalCause;
-import dev.weir.broker.tls.FairShareLimiter;
+import dev.weir.broker.admission.ConnectionAdmission;
+import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.broker.tls.TlsAcceptor;
 
 import io.netty.bootstrap.ServerBootstrap;
@@ -43,12 +43,16 @@ public final class HttpsListener implements HttpListener {
     private final TlsAcceptor tls;
     private final HttpHandler handler;
     private final EventLoopGroup loop;
-    private final FairShareLimiter<Channel> connections =
-            new FairShareLimiter<>(MAX_CONNECTIONS, Integer.MAX_VALUE);
+    private final ConnectionAdmission admission;
     private final Set<Thread> servingThreads = ConcurrentHashMap.newKeySet();
 
     /// See [HttpListener.Factory#open]. The listener closes `tls`.
-    public HttpsListener(InetSocketAddress address, HttpHandler handler, TlsAcceptor tls) {
+    public HttpsListener(
+            InetSocketAddress address,
+            HttpHandler handler,
+            AuthenticationService authentication,
+            TlsAcceptor tls) {
+        this.admission = ConnectionAdmission.ofHttp(MAX_CONNECTIONS, authentication, tls.refusals());
         this.tls = tls;
         this.handler = handler;
         var threads = new DefaultThreadFactory("weir-https", true);
@@ -76,18 +80,8 @@ public final class HttpsListener implements HttpListener {
     }
 
     private void accept(SocketChannel connection) {
-        var peer = connection.remoteAddress().getAddress();
-        connection.closeFuture().addListener(_ -> connections.remove(peer, connection));
-        connections.add(peer, connection).ifPresent(this::evict);
-        if (connection.isOpen()) {
-            connection.pipeline().addLast(new FirstRequest(connection));
-            tls.accept(connection);
-        }
-    }
-
-    private void evict(Channel connection) {
-        tls.refusals().record(RefusalCause.CONNECTION_LIMIT, connection.remoteAddress());
-        closeSocket(connection);
+        connection.pipeline().addLast(new FirstRequest(connection));
+        tls.accept(connection, () -> admission.register(connection));
     }
 
     /// Bypasses the pipeline, whose handlers may wait for the peer.
@@ -129,6 +123,7 @@ public final class HttpsListener implements HttpListener {
 
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object bytes) {
+            admission.onFirstBytes(ctx.channel());
             var session = Objects.requireNonNull(TlsAcceptor.sessionOf(ctx.channel()));
             var http =
                     new BrowserConnection(

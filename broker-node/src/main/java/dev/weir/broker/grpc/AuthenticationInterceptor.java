@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
+import dev.weir.broker.admission.ConnectionSlot;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.net.ProtocolDetector;
 import dev.weir.broker.security.authn.AuthenticationService;
@@ -91,9 +92,14 @@ final class AuthenticationInterceptor implements ServerInterceptor {
         }
         var deferred = new DeferredCallListener<>(call);
         var eventLoop = Context.current().fixedContextExecutor(channel(call).eventLoop());
+        var onFinished = Http2LoginGate.onLoginStarted(channel(call));
         var _ =
                 result.thenAcceptAsync(
-                        done -> deferred.start(() -> start(done, call, headers, next)), eventLoop);
+                        done -> {
+                            deferred.start(() -> start(done, call, headers, next));
+                            onFinished.run();
+                        },
+                        eventLoop);
         return deferred;
     }
 
@@ -124,6 +130,8 @@ final class AuthenticationInterceptor implements ServerInterceptor {
                 yield ignoring;
             }
             case Login login -> {
+                // CallerInterceptor rejects the call if the connection is not admitted.
+                var _ = ConnectionSlot.of(channel(call)).admit(login.principal());
                 var context =
                         Context.current().withValue(CallerInterceptor.PRINCIPAL, login.principal());
                 yield login.isAnonymous()

@@ -21,6 +21,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.health.v1.HealthGrpc;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,7 +76,10 @@ public final class CallerInterceptor implements ServerInterceptor {
                 service != null
                         && service.startsWith("weir.")
                         && !service.startsWith(INTERNAL_SERVICE_PREFIX);
-        var rejection = rejection(call.getAttributes(), isPublicApi);
+        var rejection =
+                HealthGrpc.SERVICE_NAME.equals(service)
+                        ? Optional.<ApiError>empty()
+                        : rejection(call.getAttributes(), isPublicApi);
         if (rejection.isPresent()) {
             return reject(call, rejection.get());
         }
@@ -163,11 +167,13 @@ public final class CallerInterceptor implements ServerInterceptor {
     }
 
     private Optional<ApiError> rejection(Attributes connection, boolean isPublicApi) {
-        if (ConnectionLimiter.isRejected(connection)) {
+        var slot = connection.get(ListenerSetup.SLOT);
+        if (slot != null && !slot.isAdmitted()) {
             return Optional.of(
                     ApiError.of(
                             ErrorReason.NODE_OVERLOADED,
-                            "the node has reached its connection limit; connect to another node"));
+                            "the node has reached its connection limit, or this user's share of it;"
+                                    + " close other connections, or connect to another node"));
         }
         return isPublicApi ? state.rejection() : Optional.empty();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
+import dev.weir.broker.admission.ConnectionAdmission;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.limits.NodeProbes;
 import dev.weir.broker.limits.NodeReadiness;
@@ -51,6 +52,12 @@ public final class GrpcServer implements AutoCloseable {
     /// connection that is not being read buffers this much.
     private static final int FLOW_WINDOW_BYTES = 2 * 1024 * 1024;
 
+    /// The `Watch` calls of a listener. Each takes a few KiB.
+    private static final int MAX_HEALTH_STREAMS = 4_096;
+
+    /// The calls of each version of the reflection service. Each can buffer a flow-control window.
+    private static final int MAX_REFLECTION_STREAMS = 32;
+
     /// The idle time after which a keep-alive ping is sent. This is gRPC's minimum.
     public static final long KEEP_ALIVE_TIME_MS = 10_000;
 
@@ -97,7 +104,18 @@ public final class GrpcServer implements AutoCloseable {
             long keepAliveTimeoutMs,
             PeerType peerType,
             AuthenticationService authentication,
-            UUID clusterId) {}
+            UUID clusterId) {
+
+        /// Creates the limiter of this listener's connections.
+        public ConnectionAdmission newAdmission(ConnectionRefusals refusals, NodeMetrics metrics) {
+            return switch (peerType) {
+                case CLIENTS ->
+                        ConnectionAdmission.ofClients(
+                                maxConnections, authentication, refusals, metrics);
+                case NODES -> ConnectionAdmission.ofNodes(maxConnections, refusals, metrics);
+            };
+        }
+    }
 
     private GrpcServer(Server server, NodeHealthService health, ListenerSetup setup) {
         this.setup = setup;
@@ -116,10 +134,11 @@ public final class GrpcServer implements AutoCloseable {
             NodeMetrics metrics)
             throws IOException {
         var name = listener.peerType() == PeerType.CLIENTS ? Listener.CLIENT : Listener.INTERNAL;
+        var refusals = new ConnectionRefusals(metrics, name.label());
         var setup =
                 ListenerSetup.plaintext(
-                        new ConnectionRefusals(metrics, name.label()), null, List.of());
-        return start(listener, loops, services, state, metrics, setup);
+                        listener.newAdmission(refusals, metrics), refusals, null, List.of());
+        return start(listener, loops, services, state, setup);
     }
 
     /// Starts a listener. The gRPC health service reports `NOT_SERVING` until [#setServing] is
@@ -134,7 +153,6 @@ public final class GrpcServer implements AutoCloseable {
             EventLoops loops,
             List<ServerServiceDefinition> services,
             NodeReadiness state,
-            NodeMetrics metrics,
             ListenerSetup setup)
             throws IOException {
         var health = new NodeHealthService();
@@ -162,10 +180,11 @@ public final class GrpcServer implements AutoCloseable {
                                         state,
                                         listener.authentication()::anonymousPrincipal,
                                         listener.peerType() == PeerType.NODES))
-                        .addTransportFilter(connectionLimiter(listener, metrics))
-                        .addService(health)
-                        .addService(ProtoReflectionServiceV1.newInstance())
-                        .addService(legacyReflection());
+                        .addStreamTracerFactory(new StandardServiceLimiter.WireSizeTracers())
+                        .addService(StandardServiceLimiter.wrap(health, MAX_HEALTH_STREAMS));
+        for (var reflection : List.of(ProtoReflectionServiceV1.newInstance(), legacyReflection())) {
+            builder.addService(StandardServiceLimiter.wrap(reflection, MAX_REFLECTION_STREAMS));
+        }
         if (listener.peerType() == PeerType.CLIENTS) {
             // Runs before CallerInterceptor.
             builder.intercept(
@@ -183,20 +202,6 @@ public final class GrpcServer implements AutoCloseable {
         return new GrpcServer(builder.build().start(), health, setup);
     }
 
-    private static ConnectionLimiter connectionLimiter(
-            ListenerConfig listener, NodeMetrics metrics) {
-        return switch (listener.peerType()) {
-            case CLIENTS ->
-                    new ConnectionLimiter(
-                            listener.maxConnections(),
-                            metrics::connections,
-                            metrics::connectionRejected);
-            case NODES ->
-                    new ConnectionLimiter(
-                            listener.maxConnections(), metrics::nodeConnections, () -> {});
-        };
-    }
-
     private static void applyLimits(NettyServerBuilder builder, ListenerConfig listener) {
         builder.maxConcurrentCallsPerConnection(listener.maxCalls())
                 .maxInboundMessageSize(listener.maxMessageBytes())
@@ -210,9 +215,7 @@ public final class GrpcServer implements AutoCloseable {
                 .keepAliveTimeout(listener.keepAliveTimeoutMs(), TimeUnit.MILLISECONDS);
         if (listener.peerType() == PeerType.CLIENTS) {
             applyClientLimits(builder);
-            builder.addStreamTracerFactory(
-                    new PartialRequestLimiter(
-                            Runtime.getRuntime().maxMemory(), listener.maxMessageBytes()));
+            builder.addStreamTracerFactory(new PartialRequestLimiter());
         }
     }
 

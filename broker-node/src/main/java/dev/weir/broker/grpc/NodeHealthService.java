@@ -16,6 +16,10 @@ import org.jspecify.annotations.Nullable;
 /// calls. `Check` also accepts the name of a [NodeProbes.Probe]. Thread-safe.
 final class NodeHealthService extends HealthGrpc.HealthImplBase {
 
+    /// Stands for every name that `Watch` does not support, so that none is retained.
+    private static final HealthCheckRequest UNKNOWN_SERVICE =
+            HealthCheckRequest.newBuilder().setService("unknown").build();
+
     private final HealthStatusManager statuses = new HealthStatusManager();
     private final HealthGrpc.AsyncService standard =
             (HealthGrpc.AsyncService) statuses.getHealthService();
@@ -54,7 +58,7 @@ final class NodeHealthService extends HealthGrpc.HealthImplBase {
 
     @Override
     public void watch(HealthCheckRequest request, StreamObserver<HealthCheckResponse> response) {
-        standard.watch(request, response);
+        standard.watch(request.getService().isEmpty() ? request : UNKNOWN_SERVICE, response);
     }
 
     private static ServingStatus statusOf(boolean isServing) {

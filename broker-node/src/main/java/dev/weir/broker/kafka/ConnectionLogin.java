@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.admission.ConnectionAdmission;
+import dev.weir.broker.admission.ConnectionSlot;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.authn.AuthenticationService;
@@ -44,11 +46,6 @@ import java.util.function.ObjLongConsumer;
 /// Not thread-safe: confined to the connection's event loop.
 final class ConnectionLogin implements AutoCloseable {
 
-    /// The size of the largest request of a client that has not logged in.
-    static final int MAX_REQUEST_BYTES = AuthenticationService.MAX_TOKEN_BYTES + (4 << 10);
-
-    private static final long LOGIN_TIMEOUT_MS = 10_000;
-
     /// Allows for a request that was sent just before the end of the session. It never extends a
     /// token.
     private static final long TRANSIT_MS = 1_000;
@@ -68,6 +65,7 @@ final class ConnectionLogin implements AutoCloseable {
     private final KafkaConnection host;
     private final Channel channel;
     private final ConnectionAuthenticator authenticator;
+    private final UnauthenticatedRequests requests = new UnauthenticatedRequests();
 
     private @Nullable Login login;
     private Mechanism mechanism = Mechanism.NONE;
@@ -87,7 +85,9 @@ final class ConnectionLogin implements AutoCloseable {
     record Shared(
             AuthenticationService service, UnauthenticatedResponses denials, MemoryBudget budget) {
 
-        private static final int BUDGET_BYTES = 8 << 20;
+        /// Fits a request of every connection that has not logged in, so that none has to wait.
+        private static final int BUDGET_BYTES =
+                2 * ConnectionAdmission.MAX_PENDING * UnauthenticatedRequests.MAX_SASL_BYTES;
 
         Shared(AuthenticationService service, Endpoint advertised) {
             this(service, new UnauthenticatedResponses(advertised), new MemoryBudget(BUDGET_BYTES));
@@ -109,13 +109,42 @@ final class ConnectionLogin implements AutoCloseable {
         }
     }
 
-    /// Returns whether [#MAX_REQUEST_BYTES] and [#budget] apply.
+    /// Returns whether [UnauthenticatedRequests] and [#budget] apply.
     boolean isRestricted() {
         return login == null && !authenticator.hasImplicitLogin();
     }
 
+    /// Returns the caller of the next request. A certificate takes effect only when the first
+    /// request starts, but that request's memory must already be charged to its user.
+    RequestContext expectedCaller() {
+        var caller = host.caller();
+        var principal = login == null ? authenticator.certificatePrincipal() : null;
+        return principal == null
+                ? caller
+                : RequestContext.ofConnection(
+                        principal, caller.protocol(), caller.address(), caller.source());
+    }
+
     MemoryBudget budget() {
         return shared.budget;
+    }
+
+    /// Decides from its first bytes whether a request may be read. If not, closes the connection.
+    boolean mayRead(short apiKey, int sizeBytes) {
+        if (!isRestricted() || requests.tryRead(apiKey, sizeBytes, exchange != null)) {
+            return true;
+        }
+        ConnectionSlot.of(channel).recordExcess();
+        if (sizeBytes > UnauthenticatedRequests.MAX_SASL_BYTES) {
+            refuseOversized();
+        } else if (exchange != null) {
+            refuse(LoginFailure.OUT_OF_ORDER, () -> {});
+        } else {
+            // Records the missing credentials.
+            var _ = authenticator.authenticate();
+            host.disconnect(NOT_AUTHENTICATED, "the request is not allowed before a login");
+        }
+        return false;
     }
 
     /// Returns whether reading must pause, because a login's outcome determines how to read on.
@@ -151,8 +180,11 @@ final class ConnectionLogin implements AutoCloseable {
             case Login accepted -> accept(accepted);
             case Rejected(var failure, _) -> {
                 isDenied = true;
-                var response = shared.denials.create(api, call.version(), body, failure);
-                if (response == null || failure == LoginFailure.EXPIRED_CERTIFICATE) {
+                var response =
+                        isRestricted()
+                                ? shared.denials.create(api, call.version(), body, failure)
+                                : null;
+                if (response == null) {
                     host.disconnect(NOT_AUTHENTICATED, failure.message());
                     call.completeWithoutResponse();
                 } else {
@@ -191,7 +223,10 @@ final class ConnectionLogin implements AutoCloseable {
             return;
         }
         exchange = authenticator.startSasl(mechanism, login == null ? null : login.principal());
-        rawTokens = call.version() == 0 ? new RawTokenReader(MAX_REQUEST_BYTES) : null;
+        rawTokens =
+                call.version() == 0
+                        ? new RawTokenReader(UnauthenticatedRequests.MAX_SASL_BYTES)
+                        : null;
         startLoginTimer();
         call.respond(response);
     }
@@ -256,8 +291,8 @@ final class ConnectionLogin implements AutoCloseable {
         host.processInbound();
     }
 
-    /// Closes the connection because a request exceeds [#MAX_REQUEST_BYTES].
-    void refuseOversized() {
+    /// Closes the connection because a request exceeds the size of any SASL message.
+    private void refuseOversized() {
         refuse(LoginFailure.MALFORMED, () -> {});
     }
 
@@ -272,6 +307,11 @@ final class ConnectionLogin implements AutoCloseable {
                         case Step.Challenge challenge -> {
                             isBusy = false;
                             reply.accept(challenge.message(), 0);
+                        }
+                        case Step.Finished(Login accepted, _)
+                                when !ConnectionSlot.of(channel).admit(accepted.principal()) -> {
+                            host.disconnect(NOT_AUTHENTICATED, "too many connections are open");
+                            onRefused.accept(LoginFailure.OVERLOADED);
                         }
                         case Step.Finished(Login accepted, var last) -> {
                             isBusy = false;
@@ -369,7 +409,7 @@ final class ConnectionLogin implements AutoCloseable {
 
     private void startLoginTimer() {
         if (loginTimer == null) {
-            loginTimer = schedule(this::onLoginTimeout, LOGIN_TIMEOUT_MS);
+            loginTimer = schedule(this::onLoginTimeout, ConnectionSlot.LOGIN_TIMEOUT_MS);
         }
     }
 

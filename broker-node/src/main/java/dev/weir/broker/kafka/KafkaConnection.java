@@ -468,6 +468,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     /// Makes later requests run as the client that has logged in, or that a gateway has named.
     void setCaller(RequestContext client) {
         caller = client;
+        owner = null;
         isIdentified = true;
         ClientConnectionRegistry.identify(handlerContext().channel(), client);
     }
@@ -479,6 +480,16 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         if (!isIdentified || !current.clientId().equals(clientId)) {
             current = current.withClientId(clientId);
             setCaller(current);
+        }
+        return current;
+    }
+
+    /// Returns the owner of the memory of the next request. Event loop only.
+    ResourceOwner owner() {
+        var current = owner;
+        if (current == null) {
+            current = (login == null ? caller : login.expectedCaller()).owner();
+            owner = current;
         }
         return current;
     }

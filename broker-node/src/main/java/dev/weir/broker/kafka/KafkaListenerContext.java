@@ -15,21 +15,21 @@ import java.util.concurrent.Executor;
 ///
 /// @param state determines whether connections are accepted
 /// @param memory the listener's memory budgets
+/// @param buffers is charged for what was read from a connection before reading was paused
 /// @param quotas throttles produce and fetch requests
 /// @param workers a bounded pool for CPU-intensive work
 /// @param admin a bounded pool for work that may block
-/// @param maxConnections the connection limit, shared with the listener's other protocols
 /// @param maxFrameBytes the maximum number of bytes buffered for one request
 /// @param isInternal whether the peers are other nodes that forward their clients' requests
 public record KafkaListenerContext(
         NodeReadiness state,
         AuthenticationService authentication,
         ListenerMemoryBudgets memory,
+        MemoryBudget buffers,
         QuotaEnforcer quotas,
         Executor workers,
         Executor admin,
         NodeMetrics metrics,
-        int maxConnections,
         int maxFrameBytes,
         boolean isInternal) {
 
@@ -38,12 +38,10 @@ public record KafkaListenerContext(
         return apiKey == KafkaApi.PRODUCE.key() ? memory.produce() : memory.requests();
     }
 
-    /// Adds `delta` to the listener's connection count and returns the new count.
-    int addConnections(int delta) {
-        if (isInternal) {
-            return metrics.nodeConnections(delta);
+    /// Adds `delta` to the metric of the clients' Kafka connections.
+    void addConnections(int delta) {
+        if (!isInternal) {
+            metrics.kafkaConnections(delta);
         }
-        metrics.kafkaConnections(delta);
-        return metrics.connections(delta);
     }
 }

@@ -14,12 +14,15 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.jspecify.annotations.Nullable;
 
-/// Creates the responses to a client that has not logged in. They are built from the request alone,
-/// and carry the authorization error that clients report at once for that API. A closed connection
-/// would look to them like an unavailable broker.
+/// Creates the responses to the few requests that [UnauthenticatedRequests] accepts from a client
+/// that has not logged in. They are built from the request alone, and carry the authorization error
+/// that clients report at once for that API. A closed connection would look to them like an
+/// unavailable broker.
 ///
 /// @param advertised the address at which clients reach this node
 record UnauthenticatedResponses(Endpoint advertised) {
+
+    static final int MAX_RESPONSE_BYTES = 4 << 10;
 
     /// Stands in for this node's id.
     private static final int BROKER_ID = 0;
@@ -28,15 +31,12 @@ record UnauthenticatedResponses(Endpoint advertised) {
     /// cluster.
     private static final String PLACEHOLDER_TOPIC = "__authentication_required";
 
-    /// Returns null if the request has no response.
+    /// Returns null if the response would exceed [#MAX_RESPONSE_BYTES].
     ///
     /// @throws RuntimeException if the body is malformed
     @Nullable ApiMessage create(KafkaApi api, short version, Readable body, LoginFailure failure) {
         var request = AbstractRequest.parseRequest(ApiKeys.forId(api.key()), version, body).request;
         var response = request.getErrorResponse(0, errorOf(api).exception(failure.message()));
-        if (response == null) {
-            return null;
-        }
         // Kafka's Java client ignores a response without brokers.
         if (response.data() instanceof MetadataResponseData metadata) {
             metadata.setErrorCode(Errors.NONE.code()).setControllerId(BROKER_ID);
@@ -55,42 +55,16 @@ record UnauthenticatedResponses(Endpoint advertised) {
                                         .setErrorCode(errorOf(api).code()));
             }
         }
-        return response.data();
+        return SerializedSize.of(response.data(), version) <= MAX_RESPONSE_BYTES
+                ? response.data()
+                : null;
     }
 
     private static Errors errorOf(KafkaApi api) {
         return switch (api) {
-            case PRODUCE,
-                    FETCH,
-                    LIST_OFFSETS,
-                    METADATA,
-                    CREATE_TOPICS,
-                    DELETE_TOPICS,
-                    DELETE_RECORDS,
-                    OFFSET_FOR_LEADER_EPOCH,
-                    CREATE_PARTITIONS,
-                    DESCRIBE_PRODUCERS,
-                    DESCRIBE_TOPIC_PARTITIONS ->
+            case METADATA, CREATE_TOPICS, DESCRIBE_TOPIC_PARTITIONS ->
                     Errors.TOPIC_AUTHORIZATION_FAILED;
-            case OFFSET_COMMIT,
-                    OFFSET_FETCH,
-                    FIND_COORDINATOR,
-                    JOIN_GROUP,
-                    HEARTBEAT,
-                    LEAVE_GROUP,
-                    SYNC_GROUP,
-                    DESCRIBE_GROUPS,
-                    DELETE_GROUPS,
-                    OFFSET_DELETE,
-                    CONSUMER_GROUP_HEARTBEAT,
-                    CONSUMER_GROUP_DESCRIBE ->
-                    Errors.GROUP_AUTHORIZATION_FAILED;
-            case ADD_PARTITIONS_TO_TXN,
-                    ADD_OFFSETS_TO_TXN,
-                    END_TXN,
-                    TXN_OFFSET_COMMIT,
-                    DESCRIBE_TRANSACTIONS ->
-                    Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+            case FIND_COORDINATOR -> Errors.GROUP_AUTHORIZATION_FAILED;
             default -> Errors.CLUSTER_AUTHORIZATION_FAILED;
         };
     }

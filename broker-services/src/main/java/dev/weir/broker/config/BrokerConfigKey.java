@@ -360,6 +360,16 @@ public record BrokerConfigKey<T>(
                     "ms",
                     "100",
                     "The minimum time that the node takes to refuse a password or token.");
+    public static final BrokerConfigKey<String> SSL_PRINCIPAL_MAPPING_RULES =
+            optional(
+                    "ssl.principal.mapping.rules",
+                    ConfigValueType.principalMappingRules(),
+                    "",
+                    null,
+                    "The rules that derive a user's name from the subject of its certificate, as"
+                        + " in Kafka. `DEFAULT` is the whole distinguished name. If not set, the"
+                        + " name is that of the `weir://user/` URI, or else the common name. Use"
+                        + " the same value on all nodes.");
     public static final BrokerConfigKey<URI> OAUTH_JWKS_URL =
             optional(
                     "sasl.oauthbearer.jwks.endpoint.url",
@@ -541,8 +551,10 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.integer(1, 1_000_000),
                     "",
                     "10000",
-                    "The maximum number of client connections. Further connections are closed"
-                            + " immediately. The limit is reduced if the process's open file limit"
+                    "The maximum number of client connections. Further connections are closed. With"
+                            + " authentication, only those that have logged in count, one user can"
+                            + " have 80% of them, and super users can have 64 more. The limit is"
+                            + " reduced if the process's open file limit"
                             + " (`ulimit -n`) is too low for it.");
     public static final BrokerConfigKey<Integer> MAX_CONNECTIONS_PER_IP =
             optional(

@@ -56,6 +56,7 @@ public final class ConnectionRefusals {
         long nowNs = System.nanoTime();
         long dueNs = found.nextLogNs().get();
         if (cause == RefusalCause.CLOSED_BY_PEER
+                || cause == RefusalCause.LOGIN_TIMEOUT
                 || nowNs - dueNs < 0
                 || !found.nextLogNs().compareAndSet(dueNs, nowNs + LOG_INTERVAL_NS)) {
             return;

@@ -38,6 +38,9 @@ public final class ProtocolDetector {
         /// pipeline.
         void onAccepted(Channel connection);
 
+        /// Called when the first bytes of a connection have arrived, before its protocol starts.
+        void onFirstBytes(Channel connection);
+
         /// Called when a connection turns out to be HTTP/2. May add handlers after `detector`,
         /// which then receive all of its bytes.
         ///
@@ -120,6 +123,7 @@ public final class ProtocolDetector {
             if (bytes.readableBytes() < 4) {
                 return;
             }
+            negotiator.setup().onFirstBytes(ctx.channel());
             int firstBytes = bytes.getInt(bytes.readerIndex());
             negotiator.alternates().stream()
                     .filter(alternate -> alternate.matches(firstBytes))

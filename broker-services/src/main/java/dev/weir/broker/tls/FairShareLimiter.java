@@ -35,7 +35,17 @@ public final class FairShareLimiter<C> {
     ///
     /// @return the connection that the caller must close, if any, which is no longer counted; it
     ///   may be the new one
-    public synchronized Optional<C> add(InetAddress address, C connection) {
+    public Optional<C> add(InetAddress address, C connection) {
+        return add(address, connection, false);
+    }
+
+    /// Like [#add], but a connection of the address that has the most replaces that address's
+    /// oldest one. Other clients behind the same proxy can then still connect.
+    public Optional<C> addReplacing(InetAddress address, C connection) {
+        return add(address, connection, true);
+    }
+
+    private synchronized Optional<C> add(InetAddress address, C connection, boolean replacesOwn) {
         var own = counted.get(address);
         int ownCount = own == null ? 0 : own.size();
         if (ownCount >= maxPerAddress) {
@@ -47,7 +57,7 @@ public final class FairShareLimiter<C> {
                     Collections.max(
                             counted.entrySet(),
                             Comparator.comparingInt(entry -> entry.getValue().size()));
-            if (largest.getValue().size() <= ownCount) {
+            if (!replacesOwn && largest.getValue().size() <= ownCount) {
                 return Optional.of(connection);
             }
             evicted = largest.getValue().getFirst();

@@ -53,6 +53,7 @@ final class HandshakeGate extends ChannelDuplexHandler {
     private final TlsAcceptor acceptor;
     private final Channel channel;
     private final InetSocketAddress peer;
+    private final Runnable onEstablished;
     private final TrickleDetector trickle = new TrickleDetector();
     private State state = State.AWAITING_FIRST_BYTE;
     private @Nullable ChannelHandlerContext context;
@@ -65,7 +66,8 @@ final class HandshakeGate extends ChannelDuplexHandler {
     private boolean isLingering;
     private long decryptedRecords;
 
-    HandshakeGate(TlsAcceptor acceptor, Channel channel) {
+    HandshakeGate(TlsAcceptor acceptor, Channel channel, Runnable onEstablished) {
+        this.onEstablished = onEstablished;
         this.acceptor = acceptor;
         this.channel = channel;
         this.peer = (InetSocketAddress) channel.remoteAddress();
@@ -117,6 +119,7 @@ final class HandshakeGate extends ChannelDuplexHandler {
         } else if (acceptor.isPlaintextAccepted()) {
             state = State.ESTABLISHED;
             endHandshake();
+            onEstablished.run();
             ctx.pipeline().remove(this);
         } else {
             state = State.ENDED;
@@ -287,6 +290,7 @@ final class HandshakeGate extends ChannelDuplexHandler {
                 // From here on, the protocol decides when to read.
                 task = null;
                 channel.config().setAutoRead(true);
+                onEstablished.run();
             } else if (state == State.HANDSHAKING) {
                 // The SslHandler sends the alert and then closes the connection.
                 state = State.ENDED;

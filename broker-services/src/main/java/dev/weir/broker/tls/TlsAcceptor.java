@@ -85,8 +85,10 @@ public final class TlsAcceptor implements AutoCloseable {
 
     /// Starts the handshake of a new connection, or closes it if there are too many. Event loop
     /// only.
-    public void accept(Channel connection) {
-        connection.pipeline().addFirst(new HandshakeGate(this, connection));
+    ///
+    /// @param onEstablished run when the connection no longer counts as a handshake
+    public void accept(Channel connection, Runnable onEstablished) {
+        connection.pipeline().addFirst(new HandshakeGate(this, connection, onEstablished));
     }
 
     /// Returns the TLS session of a connection that has delivered data, or null if it is plaintext.

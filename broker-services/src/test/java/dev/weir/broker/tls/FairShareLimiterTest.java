@@ -26,6 +26,17 @@ class FairShareLimiterTest {
     }
 
     @Test
+    void replacesTheOldestConnectionOfTheSameAddressOnRequest() {
+        var limiter = new FairShareLimiter<String>(3, 10);
+        limiter.add(B, "b1");
+        limiter.add(A, "a1");
+        limiter.add(A, "a2");
+
+        assertThat(limiter.addReplacing(A, "a3")).contains("a1");
+        assertThat(limiter.addReplacing(A, "a4")).contains("a2");
+    }
+
+    @Test
     void evictsTheOldestHandshakeOfTheBusiestAddressAtTheTotalLimit() {
         var limiter = new FairShareLimiter<String>(3, 3);
         limiter.add(B, "b1");

@@ -25,8 +25,10 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.message.ApiMessageType;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -59,6 +61,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -224,10 +227,27 @@ class KafkaAuthenticationTest {
     }
 
     @Test
-    void noRequestWithoutCredentialsReachesAService() throws Exception {
-        try (var client = raw()) {
-            for (var api : KafkaApi.values()) {
-                if (api.name().startsWith("SASL_") || api == KafkaApi.PRODUCE) {
+    void onlyTheListedRequestsAreAnsweredWithoutCredentials() throws Exception {
+        var denied =
+                Set.of(
+                        KafkaApi.METADATA,
+                        KafkaApi.FIND_COORDINATOR,
+                        KafkaApi.INIT_PRODUCER_ID,
+                        KafkaApi.DESCRIBE_CLUSTER,
+                        KafkaApi.DESCRIBE_TOPIC_PARTITIONS,
+                        KafkaApi.CREATE_TOPICS,
+                        KafkaApi.LIST_GROUPS,
+                        KafkaApi.DESCRIBE_ACLS);
+        for (var api : KafkaApi.values()) {
+            if (api.name().startsWith("SASL_") || api == KafkaApi.API_VERSIONS) {
+                continue;
+            }
+            try (var client = raw()) {
+                if (!denied.contains(api)) {
+                    double before = closedBeforeLogin();
+                    client.sendBytes(ByteBuffer.allocate(6).putInt(20).putShort(api.key()).array());
+                    assertThat(client.isClosed()).isTrue();
+                    assertThat(closedBeforeLogin()).as("%s", api).isGreaterThan(before);
                     continue;
                 }
                 var type = ApiMessageType.fromApiKey(api.key());
@@ -242,14 +262,44 @@ class KafkaAuthenticationTest {
                             .doesNotContain(TOPIC);
                 }
             }
-            assertThat(
-                            errorOf(
-                                    client.call(
-                                            KafkaApi.PRODUCE,
-                                            9,
-                                            produce(),
-                                            new ProduceResponseData())))
-                    .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
+        }
+        assertThat(node.takeUsers()).isEmpty();
+    }
+
+    @Test
+    void responsesWithoutCredentialsAreFewAndSmall() throws Exception {
+        // The first has a large response, and the second is itself too large.
+        for (int keys : new int[] {1_000, 20_000}) {
+            try (var client = raw()) {
+                var request =
+                        new FindCoordinatorRequestData()
+                                .setCoordinatorKeys(Collections.nCopies(keys, ""));
+                var frame = RawKafkaClient.frame(KafkaApi.FIND_COORDINATOR, 4, 0, request);
+                client.sendBytes(Arrays.copyOf(frame, Math.min(frame.length, 2_000)));
+                assertThat(client.isClosed()).isTrue();
+            }
+        }
+        try (var client = raw()) {
+            for (int i = 0; i < 32; i++) {
+                client.send(KafkaApi.API_VERSIONS, 0, new ApiVersionsRequestData());
+                var _ = client.receive();
+            }
+            client.send(KafkaApi.API_VERSIONS, 0, new ApiVersionsRequestData());
+            assertThat(client.isClosed()).isTrue();
+        }
+    }
+
+    private static double closedBeforeLogin() {
+        return node.metric("weir_connections_refused_total", "unauthenticated_traffic");
+    }
+
+    @Test
+    void noRequestWithoutCredentialsReachesAService() throws Exception {
+        try (var client = raw()) {
+            client.send(KafkaApi.PRODUCE, 9, produce());
+            assertThat(client.isClosed()).isTrue();
+        }
+        try (var client = raw()) {
             var metadata =
                     client.call(
                             KafkaApi.METADATA,
@@ -278,14 +328,8 @@ class KafkaAuthenticationTest {
             }
             var _ = client.receive();
 
-            assertThat(
-                            errorOf(
-                                    client.call(
-                                            KafkaApi.PRODUCE,
-                                            9,
-                                            produce(),
-                                            new ProduceResponseData())))
-                    .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
+            client.send(KafkaApi.PRODUCE, 9, produce());
+            assertThat(client.isClosed()).isTrue();
         }
     }
 

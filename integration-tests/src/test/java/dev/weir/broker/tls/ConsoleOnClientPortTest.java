@@ -63,16 +63,26 @@ class ConsoleOnClientPortTest {
 
     @Test
     void withoutCredentialsOnlyTheLoginPageIsServed() throws IOException {
+        assertThat(exchange(anonymous, "127.0.0.1", last("HEAD /", ""))).startsWith("HTTP/1.1 200");
+        assertThat(exchange(anonymous, "127.0.0.1", last("GET /", "")))
+                .containsSubsequence("HTTP/1.1 200", "login.js");
+        assertThat(exchange(anonymous, "127.0.0.1", last("GET /session", "")))
+                .startsWith("HTTP/1.1 401");
+    }
+
+    @Test
+    void pipelinedRequestsAreServedInOrder() throws IOException {
         var responses =
                 exchange(
-                        anonymous,
+                        node.admin,
                         "127.0.0.1",
                         "HEAD / HTTP/1.1\r\nHost: localhost\r\n\r\n"
-                                + "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"
+                                + "GET /login.html HTTP/1.1\r\nHost: localhost\r\n\r\n"
                                 + last("GET /session", ""));
 
         assertThat(responses)
-                .containsSubsequence("HTTP/1.1 200", "HTTP/1.1 200", "login.js", "HTTP/1.1 401");
+                .containsSubsequence(
+                        "HTTP/1.1 200", "HTTP/1.1 200", "login.js", "HTTP/1.1 200", "admin");
     }
 
     @Test

@@ -24,7 +24,12 @@ final class Http2Peer implements AutoCloseable {
 
     /// Connects, and exchanges the preface.
     Http2Peer(TlsPeer peer, int port) throws IOException {
-        socket = peer.open(port, "h2");
+        this(peer.open(port, "h2"));
+    }
+
+    /// Exchanges the preface.
+    Http2Peer(SSLSocket socket) throws IOException {
+        this.socket = socket;
         write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
         write(frame(SETTINGS, 0, 0, new byte[0]));
         socket.getInputStream().read();

@@ -144,7 +144,7 @@ class MetricsOverTlsTest {
             }
             node.await(
                     () ->
-                            node.metric(TlsNode.series("metrics", RefusalCause.CONNECTION_LIMIT))
+                            node.metric(TlsNode.series("metrics", RefusalCause.HANDSHAKE_LIMIT))
                                     > 0);
 
             assertThat(get(anonymous, "/health", "").statusCode()).isEqualTo(200);

@@ -127,7 +127,9 @@ class TlsAbuseTest {
 
     @Test
     void rapidResetIsRefused() throws Exception {
+        // Without a certificate, the limits before a login would apply first.
         assertFloodRefused(
+                node.admin,
                 RefusalCause.RESET_FLOOD,
                 1_500,
                 i ->
@@ -143,6 +145,7 @@ class TlsAbuseTest {
         Arrays.fill(payload, (byte) 0x82);
 
         assertFloodRefused(
+                node.admin,
                 RefusalCause.HEADER_FLOOD,
                 100,
                 i -> i == 0 ? healthCheck(1, 0) : frame(CONTINUATION, 0, 1, payload));
@@ -151,20 +154,23 @@ class TlsAbuseTest {
     @Test
     void settingsFloodIsRefused() throws Exception {
         assertFloodRefused(
-                RefusalCause.FRAME_FLOOD, 5_000, _ -> frame(SETTINGS, 0, 0, new byte[0]));
+                attacker, RefusalCause.FRAME_FLOOD, 5_000, _ -> frame(SETTINGS, 0, 0, new byte[0]));
     }
 
     @Test
     void pingFloodIsRefused() throws Exception {
-        assertFloodRefused(RefusalCause.PING_FLOOD, 500, _ -> frame(PING, 0, 0, new byte[8]));
+        assertFloodRefused(
+                attacker, RefusalCause.PING_FLOOD, 500, _ -> frame(PING, 0, 0, new byte[8]));
     }
 
     @Test
     void malformedFrameIsRefused() throws Exception {
-        assertFloodRefused(RefusalCause.PROTOCOL_ERROR, 1, _ -> frame(DATA, 0, 0, new byte[8]));
+        assertFloodRefused(
+                attacker, RefusalCause.PROTOCOL_ERROR, 1, _ -> frame(DATA, 0, 0, new byte[8]));
     }
 
-    /// Runs all slow clients at once, because each takes ten seconds or more.
+    /// Runs all slow clients at once, because each takes ten seconds or more. They have a
+    /// certificate, because the deadline for a login would close them first.
     @Test
     void oneByteASecondIsRefusedInHandshakeRecordHeadersAndMessage() throws Exception {
         double timeouts = node.refusals(RefusalCause.HANDSHAKE_TIMEOUT);
@@ -172,10 +178,10 @@ class TlsAbuseTest {
         var headers = healthCheck(1, END_HEADERS);
         try (var inHandshake = TlsPeer.socket("127.0.0.1", node.port());
                 var inRecord = TlsPeer.socket("127.0.0.1", node.port());
-                var inHeaders = new Http2Peer(attacker, node.port());
-                var inMessage = new Http2Peer(attacker, node.port());
+                var inHeaders = new Http2Peer(node.admin, node.port());
+                var inMessage = new Http2Peer(node.admin, node.port());
                 var inKafkaRequest = node.admin.open(node.port());
-                var neighbour = new Http2Peer(attacker, node.port());
+                var neighbour = new Http2Peer(node.admin, node.port());
                 var clock = Executors.newSingleThreadScheduledExecutor()) {
             var encrypted = node.admin.over(inRecord);
             TlsPeer.callOn(encrypted);
@@ -216,12 +222,13 @@ class TlsAbuseTest {
         }
     }
 
-    private static void assertFloodRefused(RefusalCause cause, int count, IntFunction<byte[]> step)
+    private static void assertFloodRefused(
+            TlsPeer sender, RefusalCause cause, int count, IntFunction<byte[]> step)
             throws Exception {
         node.assertRefused(
                 cause,
                 () -> {
-                    try (var peer = new Http2Peer(attacker, node.port())) {
+                    try (var peer = new Http2Peer(sender, node.port())) {
                         peer.flood(count, step);
                     }
                 });

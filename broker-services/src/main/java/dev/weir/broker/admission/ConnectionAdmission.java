@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admission;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
+import dev.weir.broker.metrics.ConnectionRefusals;
+import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.broker.metrics.RefusalCause;
+import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.authn.AuthenticationService;
+import dev.weir.broker.security.authn.ClientInfo;
+import dev.weir.broker.tls.FairShareLimiter;
+import dev.weir.broker.tls.TlsAcceptor;
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
+
+import io.netty.channel.Channel;
+
+import org.jspecify.annotations.Nullable;
+
+import java.net.InetAddress;
+import java.util.function.IntConsumer;
+
+/// Limits the connections of one listener, whatever their protocol.
+///
+/// After its TLS handshake, a connection is *pending*. Pending connections have a small pool of
+/// their own, in which a new one replaces the oldest one of the address that has the most. A
+/// connection is *admitted* when its principal is known, and only then counts toward the listener's
+/// limit. Peers without credentials therefore cannot use up the connections of users. A certificate
+/// admits its connection at once, and super users have a reserve above the limit.
+///
+/// Thread-safe; never blocks.
+public final class ConnectionAdmission {
+
+    /// The largest pool of pending connections at a listener that requires a login.
+    public static final int MAX_PENDING = 1_024;
+
+    /// The number of connections above the limit that only super users can have.
+    static final int SUPER_USER_RESERVE = 64;
+
+    private static final int MIN_PENDING = 32;
+
+    /// A user with fewer connections is refused only at the limit, so that small limits can be
+    /// reached.
+    private static final int MIN_USER_SHARE = 16;
+
+    /// Several times the most that a pending connection can hold.
+    private static final long HEAP_BYTES_PER_PENDING = 1 << 20;
+
+    private final int maxConnections;
+    private final int maxPending;
+    private final boolean isLoginRequired;
+    private final AuthenticationService authentication;
+    private final ConnectionRefusals refusals;
+    private final IntConsumer openConnections;
+    private final Runnable onRejected;
+    private final FairShareLimiter<ConnectionSlot> pending;
+
+    @GuardedBy("this")
+    private final FairShare admitted;
+
+    private ConnectionAdmission(
+            int maxConnections,
+            boolean isLoginRequired,
+            AuthenticationService authentication,
+            ConnectionRefusals refusals,
+            IntConsumer openConnections,
+            Runnable onRejected) {
+        this.maxConnections = maxConnections;
+        this.isLoginRequired = isLoginRequired;
+        this.authentication = authentication;
+        this.refusals = refusals;
+        this.openConnections = openConnections;
+        this.onRejected = onRejected;
+        // Without logins, a connection is pending only until its first bytes, and holds no data.
+        long fitting = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_PENDING;
+        this.maxPending =
+                isLoginRequired
+                        ? Math.clamp(
+                                Math.min(fitting, maxConnections / 4), MIN_PENDING, MAX_PENDING)
+                        : Math.max(maxConnections, MAX_PENDING);
+        this.pending = new FairShareLimiter<>(maxPending, Integer.MAX_VALUE);
+        this.admitted = new FairShare(maxConnections);
+    }
+
+    /// Returns the admission of the client listener.
+    public static ConnectionAdmission ofClients(
+            int maxConnections,
+            AuthenticationService authentication,
+            ConnectionRefusals refusals,
+            NodeMetrics metrics) {
+        return new ConnectionAdmission(
+                maxConnections,
+                !authentication.allowsAnonymous(),
+                authentication,
+                refusals,
+                metrics::connections,
+                metrics::connectionRejected);
+    }
+
+    /// Returns the admission of the internal listener, whose peers are authenticated by the TLS
+    /// handshake or not at all.
+    public static ConnectionAdmission ofNodes(
+            int maxConnections, ConnectionRefusals refusals, NodeMetrics metrics) {
+        return new ConnectionAdmission(
+                maxConnections,
+                false,
+                AuthenticationService.NONE,
+                refusals,
+                metrics::nodeConnections,
+                () -> {});
+    }
+
+    /// Returns the admission of the console's or the metrics listener.
+    public static ConnectionAdmission ofHttp(
+            int maxConnections, AuthenticationService authentication, ConnectionRefusals refusals) {
+        return new ConnectionAdmission(
+                maxConnections, true, authentication, refusals, _ -> {}, () -> {});
+    }
+
+    /// Returns the maximum number of pending and admitted connections together.
+    public int capacity() {
+        return maxConnections + SUPER_USER_RESERVE + maxPending;
+    }
+
+    /// Returns whether a pending connection may have to send a token.
+    public boolean acceptsTokens() {
+        return authentication.acceptsTokens();
+    }
+
+    /// Starts counting a connection whose TLS handshake, if any, is complete. Has no effect if it
+    /// is counted already. Event loop only.
+    public void register(Channel connection) {
+        if (connection.hasAttr(ConnectionSlot.KEY)) {
+            return;
+        }
+        var slot = new ConnectionSlot(this, connection);
+        connection.attr(ConnectionSlot.KEY).set(slot);
+        openConnections.accept(1);
+        var principal = certificatePrincipal(connection);
+        if (principal == null) {
+            slot.startDeadline();
+        }
+        if (principal == null || !slot.admit(principal)) {
+            pending.addReplacing(slot.network(), slot).ifPresent(ConnectionSlot::evict);
+        }
+        connection
+                .closeFuture()
+                .addListener(
+                        _ -> {
+                            openConnections.accept(-1);
+                            slot.onClosed();
+                        });
+    }
+
+    /// Admits a connection that has sent its first bytes, if the listener requires no login. Event
+    /// loop only.
+    public void onFirstBytes(Channel connection) {
+        register(connection);
+        if (!isLoginRequired) {
+            var _ = ConnectionSlot.of(connection).admit(Principal.ANONYMOUS);
+        }
+    }
+
+    private @Nullable Principal certificatePrincipal(Channel connection) {
+        if (!authentication.isEnabled()) {
+            return null;
+        }
+        var client =
+                ClientInfo.of("tls", connection.remoteAddress(), TlsAcceptor.sessionOf(connection));
+        return authentication.connect(client).certificatePrincipal();
+    }
+
+    /// Counts a connection toward the limit, unless that refuses it.
+    synchronized boolean tryAcquire(Principal principal) {
+        var owner = ownerOf(principal);
+        boolean fits;
+        if (!(principal instanceof Principal.User)) {
+            fits = admitted.used() < maxConnections + SUPER_USER_RESERVE;
+        } else if (principal.equals(Principal.ANONYMOUS)
+                || admitted.usedBy(owner) < MIN_USER_SHARE) {
+            fits = admitted.used() < maxConnections;
+        } else {
+            fits = admitted.admits(owner, 1);
+        }
+        if (fits) {
+            admitted.add(owner, 1);
+        }
+        return fits;
+    }
+
+    synchronized void release(Principal principal) {
+        admitted.add(ownerOf(principal), -1);
+    }
+
+    private static ResourceOwner ownerOf(Principal principal) {
+        return principal instanceof Principal.User(var name)
+                ? ResourceOwner.user(name)
+                : ResourceOwner.SYSTEM;
+    }
+
+    void removePending(InetAddress network, ConnectionSlot slot) {
+        pending.remove(network, slot);
+    }
+
+    void recordRefusal(RefusalCause cause, Channel connection) {
+        refusals.record(cause, connection.remoteAddress());
+        if (cause == RefusalCause.CONNECTION_LIMIT) {
+            onRejected.run();
+        }
+    }
+}

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admission;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
+import dev.weir.broker.metrics.RefusalCause;
+import dev.weir.broker.security.Principal;
+
+import io.netty.channel.Channel;
+import io.netty.util.AttributeKey;
+
+import org.jspecify.annotations.Nullable;
+
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/// Holds the place of one connection in its listener's [ConnectionAdmission], and closes the
+/// connection if it is not admitted in time.
+///
+/// A connection that the limit has rejected stays in the pool of pending ones until it is closed,
+/// so that its protocol can send an error. Thread-safe; never blocks.
+public final class ConnectionSlot {
+
+    /// The time within which a client must log in.
+    public static final long LOGIN_TIMEOUT_MS = 10_000;
+
+    static final AttributeKey<ConnectionSlot> KEY = AttributeKey.valueOf("weir-connection-slot");
+
+    /// The time for the client of a rejected connection to send a request and get the error.
+    private static final long REJECTED_TIMEOUT_MS = 1_000;
+
+    /// The time after the deadline in which requests in progress may finish.
+    private static final long GRACE_MS = 5_000;
+
+    private enum State {
+        PENDING,
+        ADMITTED,
+        REJECTED,
+        CLOSED
+    }
+
+    private final ConnectionAdmission admission;
+    private final Channel channel;
+    private final InetAddress network;
+    private volatile State state = State.PENDING;
+    private volatile Runnable onDeadline = () -> {};
+
+    @GuardedBy("this")
+    private @Nullable Principal principal;
+
+    @GuardedBy("this")
+    private @Nullable Future<?> timer;
+
+    ConnectionSlot(ConnectionAdmission admission, Channel channel) {
+        this.admission = admission;
+        this.channel = channel;
+        this.network =
+                channel.remoteAddress() instanceof InetSocketAddress peer
+                        ? networkOf(peer.getAddress())
+                        : InetAddress.getLoopbackAddress();
+    }
+
+    /// Returns an IPv4 address, or the /64 network of an IPv6 address, all of which one host can
+    /// use.
+    private static InetAddress networkOf(InetAddress address) {
+        if (!(address instanceof Inet6Address)) {
+            return address;
+        }
+        var bytes = address.getAddress();
+        Arrays.fill(bytes, 8, bytes.length, (byte) 0);
+        try {
+            return InetAddress.getByAddress(bytes);
+        } catch (UnknownHostException e) {
+            throw new IllegalStateException("an IPv6 address has an invalid length", e);
+        }
+    }
+
+    /// Returns the slot of a connection that has delivered data to its protocol.
+    public static ConnectionSlot of(Channel connection) {
+        return Objects.requireNonNull(connection.attr(KEY).get());
+    }
+
+    /// Counts the connection for a client that has authenticated. Only the first call has an
+    /// effect, so a proxy's connection counts for its first user.
+    ///
+    /// @return whether the connection is admitted. If not, no request may be served for the client,
+    ///   and the connection is closed shortly
+    public boolean admit(Principal client) {
+        if (state == State.PENDING) {
+            tryAdmit(client);
+        }
+        return isAdmitted();
+    }
+
+    private synchronized void tryAdmit(Principal client) {
+        if (state != State.PENDING) {
+            return;
+        }
+        if (admission.tryAcquire(client)) {
+            principal = client;
+            state = State.ADMITTED;
+            admission.removePending(network, this);
+            cancelTimer();
+        } else {
+            state = State.REJECTED;
+            admission.recordRefusal(RefusalCause.CONNECTION_LIMIT, channel);
+            schedule(this::expire, REJECTED_TIMEOUT_MS);
+        }
+    }
+
+    public boolean isAdmitted() {
+        return state == State.ADMITTED;
+    }
+
+    /// Returns whether the client has authenticated, but the listener has no capacity for it.
+    public boolean isRejected() {
+        return state == State.REJECTED;
+    }
+
+    /// Returns whether the connection is admitted for a super user.
+    public synchronized boolean isSuperUser() {
+        return principal instanceof Principal.SuperUser;
+    }
+
+    /// Sets the action that asks the client to disconnect. It runs on the event loop, five seconds
+    /// before a connection that has not been admitted is closed.
+    public void onDeadline(Runnable action) {
+        onDeadline = action;
+    }
+
+    /// Records that a client has exceeded a limit of its protocol before its login.
+    public void recordExcess() {
+        admission.recordRefusal(RefusalCause.UNAUTHENTICATED_TRAFFIC, channel);
+    }
+
+    /// Closes the connection without waiting for the peer, unless it is admitted. Event loop only.
+    public void closeUnlessAdmitted() {
+        if (!isAdmitted()) {
+            // Bypasses the pipeline, whose handlers wait for open requests.
+            channel.unsafe().close(channel.voidPromise());
+        }
+    }
+
+    InetAddress network() {
+        return network;
+    }
+
+    synchronized void startDeadline() {
+        schedule(this::expire, LOGIN_TIMEOUT_MS);
+    }
+
+    private void expire() {
+        synchronized (this) {
+            if (state == State.ADMITTED || state == State.CLOSED) {
+                return;
+            }
+            if (state == State.PENDING) {
+                admission.recordRefusal(RefusalCause.LOGIN_TIMEOUT, channel);
+            }
+            schedule(this::closeUnlessAdmitted, GRACE_MS);
+        }
+        onDeadline.run();
+    }
+
+    /// Closes the connection because a newer one has taken its place in the pool.
+    void evict() {
+        channel.eventLoop()
+                .execute(
+                        () -> {
+                            if (state == State.PENDING) {
+                                admission.recordRefusal(
+                                        RefusalCause.UNAUTHENTICATED_LIMIT, channel);
+                            }
+                            closeUnlessAdmitted();
+                        });
+    }
+
+    synchronized void onClosed() {
+        state = State.CLOSED;
+        cancelTimer();
+        admission.removePending(network, this);
+        if (principal != null) {
+            admission.release(principal);
+            principal = null;
+        }
+    }
+
+    @GuardedBy("this")
+    private void schedule(Runnable task, long delayMs) {
+        cancelTimer();
+        timer = channel.eventLoop().schedule(task, delayMs, TimeUnit.MILLISECONDS);
+    }
+
+    @GuardedBy("this")
+    private void cancelTimer() {
+        if (timer != null) {
+            timer.cancel(false);
+            timer = null;
+        }
+    }
+}
