@@ -63,7 +63,7 @@ public final class AuditService {
         }
         var target =
                 new ReadTarget(new RequestedTopic.ByName(AuditTopic.NAME), 0, OptionalInt.empty());
-        var memory = resources.memory(caller).fetch().lease();
+        var memory = resources.memory(caller).fetch().lease(caller.owner());
         return CompletableFuture.completedFuture(target)
                 .thenCompose(partition -> fetch.search(caller, partition, query, memory))
                 .thenApply(AuditService::page)

@@ -120,9 +120,11 @@ public final class FetchStream implements OpenStreamRegistry.Stream {
         limits = service.resources.limits(caller);
         meters = service.resources.meters(caller);
         subscriptions =
-                new StreamSubscriptions(service.subscriptionMemory, limits.maxSubscriptions());
+                new StreamSubscriptions(
+                        service.subscriptionMemory.forOwner(caller.owner()),
+                        limits.maxSubscriptions());
         throttle = service.resources.quotas().throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, "");
-        unsent = memory().lease(() -> submitIfOpen(this::resetSlowConsumer));
+        unsent = memory().lease(caller.owner(), () -> submitIfOpen(this::resetSlowConsumer));
         partitionCounts = service.partitionCounts.new Subscriber(this::onPartitionCount);
         idleTimeout =
                 new StreamIdleTimeout(

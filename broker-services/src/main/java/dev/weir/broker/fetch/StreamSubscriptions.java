@@ -10,8 +10,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Holds the subscriptions of one fetch stream by id, and charges each to the node's memory budget
-/// for subscriptions.
+/// Holds the subscriptions of one fetch stream by id, and charges each to its owner's share of the
+/// node's memory budget for subscriptions.
 ///
 /// Not thread-safe.
 final class StreamSubscriptions {
@@ -43,12 +43,12 @@ final class StreamSubscriptions {
                                     "stream.subscriptions.max",
                                     "at most " + maxSubscriptions + " subscriptions"));
         }
-        if (!budget.tryAcquire(heapBytes(subscription))) {
+        if (!budget.tryAcquireWithinShare(heapBytes(subscription))) {
             long limit = budget.limitBytes() / SUBSCRIPTION_BYTES;
             throw new ApiException(
                     ApiError.of(
                                     ErrorReason.SUBSCRIPTION_LIMIT,
-                                    "the node has memory for about %d subscriptions on all streams; close unused readers, or increase WEIR_HEAP"
+                                    "the node has memory for about %d subscriptions on all streams, and this user's share is used up; close unused readers, or increase WEIR_HEAP"
                                             .formatted(limit))
                             .with("limit", limit)
                             .withViolation(

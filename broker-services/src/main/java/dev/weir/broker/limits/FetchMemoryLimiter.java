@@ -3,6 +3,7 @@ package dev.weir.broker.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.mailbox.StreamTimer;
 
 import org.jspecify.annotations.Nullable;
@@ -18,11 +19,12 @@ import java.util.concurrent.atomic.LongAdder;
 ///
 /// The size of a read is only known afterwards, because the first batch is returned whatever its
 /// size. A reader therefore reads first and then adds the result to its [Lease]. If the result does
-/// not fit, the reader discards it, waits in FIFO order for a reservation of that size, and reads
-/// again. An idle consumer holds nothing.
+/// not fit, the reader discards it, waits in its owner's queue for a reservation of that size, and
+/// reads again. An idle consumer holds nothing.
 ///
-/// A consumer that stops reading keeps its memory. While other readers are waiting, a lease is
-/// revoked once it has been held for 5 seconds plus 1 second per megabyte.
+/// A consumer that stops reading keeps its memory. While a reader is waiting whose owner holds no
+/// more than the lease's, a lease is revoked once it has been held for 5 seconds plus 1 second per
+/// megabyte.
 ///
 /// Thread-safe, as is each lease. Callbacks run on any thread, outside all locks, and must not
 /// block.
@@ -43,20 +45,25 @@ public final class FetchMemoryLimiter {
 
     /// @param limitBytes the number of bytes that may be held at once; above 0
     public FetchMemoryLimiter(long limitBytes) {
-        this.budget = new MemoryBudget(limitBytes);
+        this(new MemoryBudget(limitBytes));
+    }
+
+    /// @param budget must have no other user
+    public FetchMemoryLimiter(MemoryBudget budget) {
+        this.budget = budget;
     }
 
     /// Creates an empty lease that is never revoked.
-    public Lease lease() {
-        return new Lease(null);
+    public Lease lease(ResourceOwner owner) {
+        return new Lease(owner, null);
     }
 
     /// Creates an empty lease.
     ///
     /// @param onRevoked must free the memory and release the lease, for example by closing the
     ///   consumer's connection; called again every second until it has
-    public Lease lease(Runnable onRevoked) {
-        return new Lease(onRevoked);
+    public Lease lease(ResourceOwner owner, Runnable onRevoked) {
+        return new Lease(owner, onRevoked);
     }
 
     /// Returns the size at which a response that covers several partitions should be sent, in
@@ -98,8 +105,15 @@ public final class FetchMemoryLimiter {
 
     /// @param nowMs the monotonic time
     void revokeOverdue(long nowMs) {
+        var totals = budget.totals();
+        long smallestWaitingBytes =
+                budget.waitingOwners().stream()
+                        .mapToLong(owner -> totals.usedBy(owner.withoutClientId()))
+                        .min()
+                        .orElse(Long.MAX_VALUE);
         for (var lease : holders) {
-            if (budget.hasWaiters()) {
+            if (budget.hasWaiters()
+                    && totals.usedBy(lease.owner.withoutClientId()) >= smallestWaitingBytes) {
                 lease.revokeIfOverdue(nowMs);
             }
         }
@@ -108,6 +122,8 @@ public final class FetchMemoryLimiter {
     /// The memory of one response or stream.
     public final class Lease implements AutoCloseable {
 
+        private final ResourceOwner owner;
+        private final MemoryBudget share;
         private final @Nullable Runnable onRevoked;
 
         @GuardedBy("this")
@@ -128,7 +144,9 @@ public final class FetchMemoryLimiter {
         @GuardedBy("this")
         private boolean isClosed;
 
-        private Lease(@Nullable Runnable onRevoked) {
+        private Lease(ResourceOwner owner, @Nullable Runnable onRevoked) {
+            this.owner = owner;
+            this.share = budget.forOwner(owner);
             this.onRevoked = onRevoked;
         }
 
@@ -151,8 +169,8 @@ public final class FetchMemoryLimiter {
                 }
                 replacedBytes = isForced ? 0 : reservedBytes;
                 if (isForced || replacedBytes > 0) {
-                    budget.charge(bytes);
-                } else if (!budget.tryAcquire(bytes)) {
+                    share.charge(bytes);
+                } else if (!share.tryAcquire(bytes)) {
                     return false;
                 }
                 update(heldBytes + bytes, reservedBytes - replacedBytes);
@@ -173,7 +191,7 @@ public final class FetchMemoryLimiter {
                 isWaiting = true;
             }
             waits.increment();
-            var queued = budget.await(bytes, () -> reserve(bytes, onReserved));
+            var queued = share.await(bytes, () -> reserve(bytes, onReserved));
             boolean isStale;
             synchronized (this) {
                 waiter = queued;
@@ -276,7 +294,7 @@ public final class FetchMemoryLimiter {
 
         private void free(long bytes) {
             if (bytes > 0) {
-                budget.release(bytes);
+                share.release(bytes);
             }
         }
     }

@@ -2,7 +2,8 @@
 package dev.weir.broker.limits;
 
 /// The memory budgets of one listener. They are separate so that backpressure on producers does not
-/// delay heartbeats and fetches, and slow consumers do not delay producers.
+/// delay heartbeats and fetches, and slow consumers do not delay producers. A user of a budget
+/// names the owner with [MemoryBudget#forOwner].
 ///
 /// @param produce for produce requests
 /// @param requests for all other requests

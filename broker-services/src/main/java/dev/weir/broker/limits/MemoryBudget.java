@@ -1,38 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits;
 
+import dev.weir.broker.limits.MemoryPool.Demand;
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
+import dev.weir.common.ResourceUsage;
+
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-import java.util.ArrayDeque;
-import java.util.LinkedHashSet;
+import java.util.Set;
 
-/// Limits the bytes that a node holds for one purpose, across all connections. A request that does
-/// not fit waits in FIFO order, and its connection or stream is not read in the meantime, which
-/// applies backpressure.
+/// Limits the bytes that a node holds for one purpose, across all connections and protocols, and
+/// divides them among their owners. An instance charges one owner: a new budget charges
+/// [ResourceOwner#SYSTEM], and [#forOwner] returns the same budget for another owner.
 ///
-/// A request larger than three quarters of the limit is admitted as soon as that much is free, so
-/// small, long-lived allocations cannot block it. Only such a request takes the count above the
-/// limit, apart from [#charge] and [#tryAcquireAhead].
+/// 1. A request is admitted if it fits into its owner's [FairShare] of this budget and of the
+///    parent. Otherwise it waits, and its connection or stream is not read in the meantime.
+/// 2. Each owner has its own FIFO queue, and the queues are served in turn. A request therefore
+///    never waits behind one of another owner.
+/// 3. A request that is larger than all else that its owner holds, or is partly received, may
+///    exceed the share while all owners together exceed theirs by at most a sixteenth of the limit.
+///    Every request can thus complete, and the excess is at most that plus one request. It does not
+///    reduce the shares of other owners.
+/// 4. A complete request of `SYSTEM` may use the whole limit. If it is larger than three quarters
+///    of the limit, it is admitted as soon as that much is free.
 ///
-/// Thread-safe. A continuation runs outside the lock, on the thread that freed the memory or on one
-/// that is already running continuations.
+/// Thread-safe. A continuation runs outside the lock, on any thread, and must not block.
 public final class MemoryBudget {
-
-    private static final Logger LOG = LoggerFactory.getLogger(MemoryBudget.class);
 
     private static final int AHEAD_FACTOR = 4;
 
-    private final long limitBytes;
-    private final LinkedHashSet<Waiter> waiting = new LinkedHashSet<>();
-    private long usedBytes;
-
-    /// The size of the waiting requests that are already in memory.
-    private long waitingBytes;
-
-    private final ArrayDeque<Runnable> admitted = new ArrayDeque<>();
-    private boolean running;
+    private final MemoryPool pool;
+    private final ResourceOwner owner;
 
     /// The result of [#acquire].
     public enum Admission {
@@ -47,184 +46,170 @@ public final class MemoryBudget {
     /// A queued request for memory.
     public final class Waiter {
 
-        private final long bytes;
-        private final long residentBytes;
-        private final Runnable continuation;
+        private final MemoryPool.Claim claim;
 
-        private Waiter(long bytes, long residentBytes, Runnable continuation) {
-            this.bytes = bytes;
-            this.residentBytes = residentBytes;
-            this.continuation = continuation;
+        private Waiter(MemoryPool.Claim claim) {
+            this.claim = claim;
         }
 
         /// Leaves the queue. Has no effect after admission: the continuation then still runs and
         /// must release the bytes.
         public void cancel() {
-            synchronized (waiting) {
-                if (!waiting.remove(this)) {
-                    return;
-                }
-                waitingBytes -= residentBytes;
-            }
-            release(0);
+            pool.cancel(claim);
         }
+    }
+
+    /// A request that is charged in steps, as its bytes arrive. A step is admitted only if the rest
+    /// of the request would fit too, so that incomplete requests do not fill the budget and then
+    /// wait for each other. The rest is not reserved. The caller releases the bytes to the budget.
+    public final class PartialRequest {
+
+        private final long sizeBytes;
+
+        private PartialRequest(long sizeBytes) {
+            this.sizeBytes = sizeBytes;
+        }
+
+        long sizeBytes() {
+            return sizeBytes;
+        }
+
+        /// Counts `bytes` more if they are admitted now.
+        ///
+        /// @param heldBytes the sum of the earlier steps
+        public boolean tryGrow(long heldBytes, long bytes) {
+            return pool.tryAcquire(step(heldBytes, bytes));
+        }
+
+        /// Like [#tryGrow], but waits as [MemoryBudget#await] does.
+        public Waiter awaitGrowth(long heldBytes, long bytes, Runnable continuation) {
+            return new Waiter(pool.await(step(heldBytes, bytes), continuation));
+        }
+
+        private Demand step(long heldBytes, long bytes) {
+            return bytes == sizeBytes
+                    ? Demand.of(owner, bytes)
+                    : new Demand(owner, bytes, sizeBytes - heldBytes, this, false);
+        }
+    }
+
+    /// Creates a budget without a parent.
+    ///
+    /// @param limitBytes the number of bytes that may be held at once; above 0
+    public MemoryBudget(long limitBytes) {
+        this(limitBytes, null);
     }
 
     /// @param limitBytes the number of bytes that may be held at once; above 0
-    public MemoryBudget(long limitBytes) {
-        if (limitBytes <= 0) {
-            throw new IllegalArgumentException(
-                    "the memory limit must be positive, not " + limitBytes);
-        }
-        this.limitBytes = limitBytes;
+    /// @param parent is charged too, also for waiting requests that are already in memory
+    public MemoryBudget(long limitBytes, @Nullable ParentMemoryBudget parent) {
+        this(new MemoryPool(limitBytes, parent), ResourceOwner.SYSTEM);
     }
 
-    /// Admits, queues or rejects a request that is already in memory. It is rejected when the queue
-    /// would hold more than the limit, so at most twice the limit is in memory.
+    private MemoryBudget(MemoryPool pool, ResourceOwner owner) {
+        this.pool = pool;
+        this.owner = owner;
+    }
+
+    /// Returns by how much the owners may exceed their shares of a limit, apart from one request.
+    public static long excessBytes(long limitBytes) {
+        return limitBytes / MemoryPool.EXCESS_DIVISOR;
+    }
+
+    /// Returns this budget as it is used by `other`. An owner must release what it has acquired.
+    public MemoryBudget forOwner(ResourceOwner other) {
+        return new MemoryBudget(pool, other);
+    }
+
+    /// Admits, queues or rejects a request that is already in memory. The owners share a second
+    /// amount of the size of the limit for such requests, and it is rejected if it does not fit.
     ///
     /// @param continuation run once, later, and only after [Admission#QUEUED]
     public Admission acquire(long bytes, Runnable continuation) {
-        synchronized (waiting) {
-            if (waiting.isEmpty() && fits(bytes)) {
-                usedBytes += bytes;
-                return Admission.ADMITTED;
-            }
-            if (waitingBytes > 0 && waitingBytes + bytes > limitBytes) {
-                return Admission.REJECTED;
-            }
-            waitingBytes += bytes;
-            waiting.add(new Waiter(bytes, bytes, continuation));
-            return Admission.QUEUED;
-        }
+        return pool.acquire(owner, bytes, continuation);
     }
 
     /// Queues a request for memory that has not been allocated yet. It is never rejected.
     ///
     /// @param continuation run once the bytes are counted, possibly before this method returns
     public Waiter await(long bytes, Runnable continuation) {
-        var waiter = new Waiter(bytes, 0, continuation);
-        synchronized (waiting) {
-            waiting.add(waiter);
-        }
-        release(0);
-        return waiter;
+        return new Waiter(pool.await(Demand.of(owner, bytes), continuation));
     }
 
-    /// Counts the bytes if they fit now and no request is waiting.
+    /// Returns a request that will need `sizeBytes` when it is complete. Counts nothing yet.
+    public PartialRequest partialRequest(long sizeBytes) {
+        return new PartialRequest(sizeBytes);
+    }
+
+    /// Counts the bytes if they are admitted now and no request of the owner is waiting.
     public boolean tryAcquire(long bytes) {
-        synchronized (waiting) {
-            boolean admitted = waiting.isEmpty() && fits(bytes);
-            if (admitted) {
-                usedBytes += bytes;
-            }
-            return admitted;
-        }
+        return pool.tryAcquire(Demand.of(owner, bytes));
     }
 
-    /// Counts the bytes of a small request ahead of all waiting requests, unless four times the
-    /// limit is in use. One large request can take more than the limit once it is parsed, and can
-    /// hold it for as long as its client chooses; that must not stop the heartbeats of other
-    /// clients.
+    /// Counts the bytes if they fit into the owner's share. Suits memory that is held for long, or
+    /// whose size has no other limit.
+    public boolean tryAcquireWithinShare(long bytes) {
+        return pool.tryAcquireWithin(owner, bytes, 0);
+    }
+
+    /// Counts the bytes of a small request ahead of its owner's waiting requests. One large request
+    /// can take more than the limit once it is parsed, and can hold it for as long as its client
+    /// chooses; that must not stop the heartbeats of the owner's other clients.
     public boolean tryAcquireAhead(long bytes) {
-        synchronized (waiting) {
-            boolean admitted = usedBytes + bytes <= AHEAD_FACTOR * limitBytes;
-            if (admitted) {
-                usedBytes += bytes;
-            }
-            return admitted;
-        }
+        return tryOverdraw(bytes, AHEAD_FACTOR);
+    }
+
+    /// Counts the bytes if they fit into the owner's share, or if at most `factor` times the limit
+    /// is then in use. They must fit into the owner's share of the parent in any case.
+    public boolean tryOverdraw(long bytes, int factor) {
+        return pool.tryAcquireWithin(owner, bytes, factor * limitBytes());
     }
 
     /// Counts bytes that are already in memory, even above the limit.
     public void charge(long bytes) {
-        synchronized (waiting) {
-            usedBytes += bytes;
-        }
+        pool.charge(owner, bytes);
     }
 
     /// Releases bytes without running continuations.
     ///
-    /// @return whether a waiting request fits now; another thread must then call `release(0)`
+    /// @return whether a waiting request was admitted; another thread must then call `release(0)`
     public boolean discharge(long bytes) {
-        synchronized (waiting) {
-            subtract(bytes);
-            return firstWaiterFits();
-        }
+        return pool.discharge(owner, bytes);
     }
 
-    /// Releases bytes and admits waiting requests in FIFO order while they fit.
+    /// Releases bytes, and admits the waiting requests that fit.
     ///
-    /// @throws IllegalStateException if more bytes are released than are held
+    /// @throws IllegalStateException if the owner releases more bytes than it holds
     public void release(long bytes) {
-        synchronized (waiting) {
-            subtract(bytes);
-            while (firstWaiterFits()) {
-                var next = waiting.removeFirst();
-                waitingBytes -= next.residentBytes;
-                usedBytes += next.bytes;
-                admitted.add(next.continuation);
-            }
-            if (running || admitted.isEmpty()) {
-                return;
-            }
-            running = true;
-        }
-        runAdmitted();
+        pool.release(owner, bytes);
     }
 
-    private void subtract(long bytes) {
-        usedBytes -= bytes;
-        if (usedBytes < 0) {
-            throw new IllegalStateException("released more bytes than were held: " + bytes);
-        }
-    }
-
-    /// A continuation may release its bytes at once and so admit the next one. The loop keeps that
-    /// from recursing.
-    private void runAdmitted() {
-        for (var next = nextAdmitted(); next != null; next = nextAdmitted()) {
-            try {
-                next.run();
-            } catch (RuntimeException | Error e) {
-                // The other admitted requests must still run.
-                LOG.error(
-                        "Unexpected error while resuming a request that had waited for memory", e);
-            }
-        }
-    }
-
-    private @Nullable Runnable nextAdmitted() {
-        synchronized (waiting) {
-            var next = admitted.poll();
-            running = next != null;
-            return next;
-        }
-    }
-
-    /// Returns whether any request is waiting.
+    /// Returns whether a request of any owner is waiting.
     public boolean hasWaiters() {
-        synchronized (waiting) {
-            return !waiting.isEmpty();
-        }
+        return pool.hasWaiters();
     }
 
-    /// Returns the number of bytes in use, excluding those of waiting requests.
+    /// Returns the bytes that all owners hold, excluding those of waiting requests.
     public long usedBytes() {
-        synchronized (waiting) {
-            return usedBytes;
-        }
+        return pool.usedBytes();
     }
 
-    /// Returns the limit, in bytes.
+    /// Returns the limit for all owners together, in bytes.
     public long limitBytes() {
-        return limitBytes;
+        return pool.limitBytes();
     }
 
-    private boolean firstWaiterFits() {
-        return !waiting.isEmpty() && fits(waiting.getFirst().bytes);
+    /// Returns who holds the memory, under the name `resource`.
+    public ResourceUsage usage(String resource) {
+        return ResourceUsage.of(resource, totals());
     }
 
-    private boolean fits(long bytes) {
-        return usedBytes + Math.min(bytes, limitBytes - limitBytes / 4) <= limitBytes;
+    /// Returns a snapshot of the bytes that each owner holds.
+    FairShare totals() {
+        return pool.totals();
+    }
+
+    Set<ResourceOwner> waitingOwners() {
+        return pool.waitingOwners();
     }
 }

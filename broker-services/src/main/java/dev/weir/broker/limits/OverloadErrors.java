@@ -14,7 +14,8 @@ public final class OverloadErrors {
     public static ApiError ofMemory(MemoryBudget budget) {
         return ApiError.of(
                         ErrorReason.NODE_OVERLOADED,
-                        "the node's memory limit for in-flight requests is reached; retry")
+                        "the node's memory limit for in-flight requests is reached, or this user's"
+                                + " share of it; retry")
                 .withViolation(
                         "in.flight.memory.percent",
                         "at most " + budget.limitBytes() + " bytes in flight");

@@ -3,6 +3,8 @@ package dev.weir.broker.limits;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
+import dev.weir.common.ResourceOwner;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
@@ -14,9 +16,10 @@ import java.util.function.LongSupplier;
 /// until they are sent. A small request can ask for a large response, for example by naming one
 /// resource many times.
 ///
-/// A response that does not fit is rejected rather than queued, so small responses never wait
-/// behind large ones. Before that, memory is reclaimed from clients that have not read their
-/// responses for 5 seconds plus 1 second per megabyte.
+/// A response that does not fit into its owner's share is rejected rather than queued, so small
+/// responses never wait behind large ones. Before that, memory is reclaimed from clients that have
+/// not read their responses for 5 seconds plus 1 second per megabyte, unless their owner holds less
+/// than that of the new response.
 ///
 /// Thread-safe, as is each lease. Callbacks run outside the lock, and must not block.
 public final class ResponseMemoryLimiter {
@@ -30,7 +33,7 @@ public final class ResponseMemoryLimiter {
     private static final long HOLD_MS = 5_000;
     private static final long HOLD_BYTES_PER_MS = 1_000;
 
-    private final long limitBytes;
+    private final MemoryBudget budget;
     private final LongSupplier clockMs;
 
     /// The leases of serialized responses.
@@ -38,33 +41,34 @@ public final class ResponseMemoryLimiter {
     private final LinkedHashSet<Lease> unsent = new LinkedHashSet<>();
 
     @GuardedBy("unsent")
-    private long usedBytes;
-
-    @GuardedBy("unsent")
     private long rejections;
 
     /// @param limitBytes the number of bytes that may be held at once
     /// @param clockMs the monotonic clock, in milliseconds
     public ResponseMemoryLimiter(long limitBytes, LongSupplier clockMs) {
-        this.limitBytes = limitBytes;
+        this(new MemoryBudget(limitBytes), clockMs);
+    }
+
+    /// @param budget must have no other user
+    /// @param clockMs the monotonic clock, in milliseconds
+    public ResponseMemoryLimiter(MemoryBudget budget, LongSupplier clockMs) {
+        this.budget = budget;
         this.clockMs = clockMs;
     }
 
     /// Creates an empty lease.
-    public Lease lease() {
-        return new Lease();
+    public Lease lease(ResourceOwner owner) {
+        return new Lease(owner);
     }
 
-    /// Returns the maximum serialized size of a response, in bytes.
+    /// Returns the maximum serialized size of a response, in bytes. An owner's share may be less.
     public long maxResponseBytes() {
-        return limitBytes / HEAP_FACTOR;
+        return budget.limitBytes() / HEAP_FACTOR;
     }
 
     /// Returns the number of bytes in use.
     public long usedBytes() {
-        synchronized (unsent) {
-            return usedBytes;
-        }
+        return budget.usedBytes();
     }
 
     /// Returns the number of responses that did not fit.
@@ -76,6 +80,8 @@ public final class ResponseMemoryLimiter {
 
     /// The memory of one response.
     public final class Lease implements AutoCloseable {
+
+        private final ResourceOwner owner;
 
         @GuardedBy("unsent")
         private long serializedBytes;
@@ -92,7 +98,9 @@ public final class ResponseMemoryLimiter {
         @GuardedBy("unsent")
         private boolean isClosed;
 
-        private Lease() {}
+        private Lease(ResourceOwner owner) {
+            this.owner = owner;
+        }
 
         /// Counts a part of a response that is being built.
         ///
@@ -120,14 +128,11 @@ public final class ResponseMemoryLimiter {
                 serializedBytes = isAdded ? serializedBytes + bytes : bytes;
                 long neededBytes =
                         serializedBytes <= MAX_UNCOUNTED_BYTES ? 0 : HEAP_FACTOR * serializedBytes;
-                hold(0);
-                if (neededBytes <= limitBytes) {
-                    revokeOverdue(limitBytes - neededBytes, revoked);
-                }
-                fits = usedBytes + neededBytes <= limitBytes;
-                if (fits) {
-                    hold(neededBytes);
-                } else {
+                fits =
+                        tryHold(neededBytes)
+                                || (neededBytes <= budget.limitBytes()
+                                        && tryHoldByRevoking(neededBytes, revoked));
+                if (!fits) {
                     rejections++;
                     close();
                 }
@@ -137,16 +142,19 @@ public final class ResponseMemoryLimiter {
         }
 
         @GuardedBy("unsent")
-        private void revokeOverdue(long maxUsedBytes, List<Runnable> revoked) {
-            if (usedBytes <= maxUsedBytes) {
-                return;
-            }
+        private boolean tryHoldByRevoking(long bytes, List<Runnable> revoked) {
             long nowMs = clockMs.getAsLong();
+            var totals = budget.totals();
+            long ownBytes = totals.usedBy(owner.withoutClientId());
             for (var lease : new ArrayList<>(unsent)) {
-                if (usedBytes > maxUsedBytes) {
+                if (totals.usedBy(lease.owner.withoutClientId()) >= ownBytes) {
                     lease.closeIfOverdue(nowMs, revoked);
+                    if (tryHold(bytes)) {
+                        return true;
+                    }
                 }
             }
+            return false;
         }
 
         private void closeIfOverdue(long nowMs, List<Runnable> revoked) {
@@ -165,7 +173,7 @@ public final class ResponseMemoryLimiter {
         public void onSerialized(Runnable revoke) {
             synchronized (unsent) {
                 if (heldBytes > 0) {
-                    hold(serializedBytes);
+                    shrinkTo(serializedBytes);
                     overdueMs = clockMs.getAsLong() + HOLD_MS + heldBytes / HOLD_BYTES_PER_MS;
                     onRevoked = revoke;
                     unsent.add(this);
@@ -174,9 +182,23 @@ public final class ResponseMemoryLimiter {
         }
 
         @GuardedBy("unsent")
-        private void hold(long bytes) {
-            usedBytes += bytes - heldBytes;
-            heldBytes = bytes;
+        private boolean tryHold(long bytes) {
+            if (bytes > heldBytes) {
+                if (!budget.forOwner(owner).tryAcquireWithinShare(bytes - heldBytes)) {
+                    return false;
+                }
+                heldBytes = bytes;
+            }
+            shrinkTo(bytes);
+            return true;
+        }
+
+        @GuardedBy("unsent")
+        private void shrinkTo(long bytes) {
+            if (bytes < heldBytes) {
+                budget.forOwner(owner).release(heldBytes - bytes);
+                heldBytes = bytes;
+            }
         }
 
         /// Releases the memory. Closing twice has no effect.
@@ -184,7 +206,7 @@ public final class ResponseMemoryLimiter {
         public void close() {
             synchronized (unsent) {
                 isClosed = true;
-                hold(0);
+                shrinkTo(0);
                 unsent.remove(this);
             }
         }

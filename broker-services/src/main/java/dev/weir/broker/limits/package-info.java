@@ -4,7 +4,8 @@
 /// responses, limits on sizes and timeouts, the node's readiness, and its open streams.
 ///
 /// New work above a limit waits or is rejected with an error that names the limit. Work that was
-/// already admitted continues.
+/// already admitted continues. Memory is charged to its owner, and the largest owner is delayed or
+/// rejected first.
 @NullMarked
 package dev.weir.broker.limits;
 

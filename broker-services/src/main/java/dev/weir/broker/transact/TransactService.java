@@ -58,7 +58,7 @@ public record TransactService(
     }
 
     private SessionLimiter limiter(RequestContext caller, String clientId) {
-        var budget = resources.memory(caller).produce();
+        var budget = resources.memory(caller).produce().forOwner(caller.owner());
         return new SessionLimiter(
                 budget,
                 Math.max(1, budget.limitBytes() / STREAM_BUDGET_DIVISOR),

@@ -24,6 +24,7 @@ import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.TestCallers;
+import dev.weir.common.ResourceOwner;
 import dev.weir.log.LogSlice;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.record.BrokerRegistration;
@@ -401,7 +402,7 @@ class ForwardedFetchTest {
         nextDelivery();
 
         Subscribe second;
-        try (var other = budget.lease()) {
+        try (var other = budget.lease(ResourceOwner.SYSTEM)) {
             other.add(1L << 30);
             one.push(first, 3, 0);
             second = one.nextSubscribe();

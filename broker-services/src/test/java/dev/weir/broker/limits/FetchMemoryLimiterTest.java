@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits;
 
+import static dev.weir.common.ResourceOwner.SYSTEM;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.mailbox.StreamTimer;
 
 import org.junit.jupiter.api.Test;
@@ -21,10 +24,10 @@ class FetchMemoryLimiterTest {
     @Test
     void reservationIsReplacedByTheSizeOfTheNextRead() {
         var holder = holding(90 * MB, "holder");
-        var reader = memory.lease();
+        var reader = memory.lease(SYSTEM);
         assertThat(reader.tryAdd(30 * MB)).isFalse();
         reader.await(30 * MB, () -> events.add("reserved"));
-        memory.lease().await(90 * MB, () -> events.add("next"));
+        memory.lease(SYSTEM).await(90 * MB, () -> events.add("next"));
 
         holder.close();
 
@@ -36,7 +39,7 @@ class FetchMemoryLimiterTest {
     @Test
     void closedLeaseStopsWaitingAndCountsNothing() {
         var holder = holding(90 * MB, "holder");
-        var reader = memory.lease();
+        var reader = memory.lease(SYSTEM);
         reader.await(20 * MB, () -> events.add("reserved"));
 
         reader.close();
@@ -60,7 +63,7 @@ class FetchMemoryLimiterTest {
     void largerLeasesAreRevokedLater() {
         holding(20 * MB, "small");
         holding(80 * MB, "large");
-        memory.lease().await(MB, () -> {});
+        memory.lease(SYSTEM).await(MB, () -> {});
 
         memory.revokeOverdue(StreamTimer.nowMs() + 10_000);
         assertThat(events).isEmpty();
@@ -71,8 +74,8 @@ class FetchMemoryLimiterTest {
 
     @Test
     void unusedReservationExpiresWithoutRevokingItsLease() {
-        memory.lease(() -> events.add("revoked")).await(100 * MB, () -> {});
-        memory.lease().await(MB, () -> events.add("reserved"));
+        memory.lease(SYSTEM, () -> events.add("revoked")).await(100 * MB, () -> {});
+        memory.lease(SYSTEM).await(MB, () -> events.add("reserved"));
 
         memory.revokeOverdue(StreamTimer.nowMs() + 6_000);
 
@@ -80,8 +83,22 @@ class FetchMemoryLimiterTest {
         assertThat(memory.usedBytes()).isEqualTo(MB);
     }
 
+    @Test
+    void doesNotRevokeASmallerOwnersLeaseForALargerOne() {
+        var large = ResourceOwner.user("large");
+        var slow = memory.lease(ResourceOwner.user("slow"), () -> events.add("slow revoked"));
+        assertThat(slow.tryAdd(MB)).isTrue();
+        assertThat(memory.lease(large, () -> events.add("large revoked")).tryAdd(70 * MB)).isTrue();
+        memory.lease(large).await(20 * MB, () -> {});
+
+        assertThat(slow.tryAdd(MB)).as("while the large owner waits").isTrue();
+        memory.revokeOverdue(StreamTimer.nowMs() + 3_600_000);
+
+        assertThat(events).containsExactly("large revoked");
+    }
+
     private FetchMemoryLimiter.Lease holding(long bytes, String name) {
-        var lease = memory.lease(() -> events.add(name + " revoked"));
+        var lease = memory.lease(SYSTEM, () -> events.add(name + " revoked"));
         assertThat(lease.tryAdd(bytes)).isTrue();
         return lease;
     }

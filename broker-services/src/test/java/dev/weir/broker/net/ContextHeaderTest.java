@@ -11,6 +11,7 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestContext.Source;
+import dev.weir.common.ResourceOwner;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,16 @@ class ContextHeaderTest {
         assertThat(received)
                 .isEqualTo(new RequestContext(user, "kafka", address, -47_500, Source.OTHER_NODE));
         assertThat(received.host()).isEqualTo(host);
+    }
+
+    @Test
+    void callerWithoutCredentialsKeepsItsOwner() {
+        var address = new InetSocketAddress(InetAddress.ofLiteral("10.1.2.3"), 40_000);
+        var caller =
+                RequestContext.ofConnection(Principal.ANONYMOUS, "kafka", address, Source.CLIENT)
+                        .withClientId("reports");
+
+        assertThat(forward(caller).owner()).isEqualTo(ResourceOwner.address("10.1.2.3", "reports"));
     }
 
     @Test

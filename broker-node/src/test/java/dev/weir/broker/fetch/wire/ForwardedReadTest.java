@@ -24,6 +24,7 @@ import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestCallers;
+import dev.weir.common.ResourceOwner;
 
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
@@ -91,7 +92,8 @@ class ForwardedReadTest {
     private final ManagedChannel channel = leader.connect();
     private final TestFetchService node =
             new TestFetchService(new EmptyPartitionRegistry(), _ -> Optional.of(channel));
-    private final FetchMemoryLimiter.Lease memory = new FetchMemoryLimiter(1).lease();
+    private final FetchMemoryLimiter.Lease memory =
+            new FetchMemoryLimiter(1).lease(ResourceOwner.SYSTEM);
 
     @AfterEach
     void close() {

@@ -89,10 +89,11 @@ public final class UpstreamFetchStream
     private long grantedBytes;
     private int lastId;
 
-    private UpstreamFetchStream(int nodeId, FetchMemoryLimiter limiter, Executor executor) {
+    private UpstreamFetchStream(
+            int nodeId, RequestContext caller, FetchMemoryLimiter limiter, Executor executor) {
         this.nodeId = nodeId;
         this.executor = executor;
-        this.memory = limiter.lease(() -> executor.execute(this::dropHeld));
+        this.memory = limiter.lease(caller.owner(), () -> executor.execute(this::dropHeld));
     }
 
     /// Opens a stream to `nodeId`, or returns null if that node is not registered.
@@ -108,7 +109,7 @@ public final class UpstreamFetchStream
         if (channel == null) {
             return null;
         }
-        var upstream = new UpstreamFetchStream(nodeId, limiter, executor);
+        var upstream = new UpstreamFetchStream(nodeId, caller, limiter, executor);
         ClientCalls.asyncBidiStreamingCall(channel.newCall(FETCH, CallOptions.DEFAULT), upstream);
         return upstream;
     }

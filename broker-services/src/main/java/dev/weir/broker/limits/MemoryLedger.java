@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.limits;
+
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/// Counts the bytes that each owner holds within its [FairShare] of a limit, and separately its
+/// **excess**: the bytes that it holds beyond that share. The excess does not reduce the shares of
+/// other owners, so an oversized request does not delay them.
+///
+/// Not thread-safe.
+final class MemoryLedger {
+
+    private final FairShare shares;
+    private final Map<ResourceOwner, Long> excess = new HashMap<>();
+    private long excessBytes;
+
+    MemoryLedger(long limitBytes) {
+        this.shares = new FairShare(limitBytes);
+    }
+
+    /// Returns whether the owner's share has space for the bytes.
+    boolean admits(ResourceOwner owner, long bytes) {
+        return shares.admits(owner, bytes);
+    }
+
+    /// Counts bytes that the owner's share [admits][#admits].
+    void addToShare(ResourceOwner owner, long bytes) {
+        shares.add(owner, bytes);
+    }
+
+    void addToExcess(ResourceOwner owner, long bytes) {
+        if (bytes > 0) {
+            excess.merge(owner, bytes, Long::sum);
+            excessBytes += bytes;
+        }
+    }
+
+    /// Counts bytes in the owner's share if they fit, and otherwise as its excess. What the node
+    /// itself holds is never excess, because it must slow down all owners.
+    void add(ResourceOwner owner, long bytes) {
+        if (owner.kind() == ResourceOwner.Kind.SYSTEM || admits(owner, bytes)) {
+            addToShare(owner, bytes);
+        } else {
+            addToExcess(owner, bytes);
+        }
+    }
+
+    /// Removes bytes, first from the owner's excess.
+    ///
+    /// @throws IllegalStateException if the owner holds less
+    void subtract(ResourceOwner owner, long bytes) {
+        long ownExcess = excessOf(owner);
+        long fromExcess = Math.min(bytes, ownExcess);
+        shares.add(owner, fromExcess - bytes);
+        if (fromExcess > 0) {
+            excessBytes -= fromExcess;
+            if (fromExcess == ownExcess) {
+                excess.remove(owner);
+            } else {
+                excess.put(owner, ownExcess - fromExcess);
+            }
+        }
+    }
+
+    long excessOf(ResourceOwner owner) {
+        return excessBytes == 0 ? 0 : excess.getOrDefault(owner, 0L);
+    }
+
+    /// Returns the bytes of all owners within their shares.
+    long sharedBytes() {
+        return shares.used();
+    }
+
+    /// Returns the excess of all owners.
+    long excessBytes() {
+        return excessBytes;
+    }
+
+    long usedBytes() {
+        return shares.used() + excessBytes;
+    }
+
+    long usedBy(ResourceOwner owner) {
+        return shares.usedBy(owner) + excessOf(owner);
+    }
+
+    /// Returns the bytes of all owners, including their excess, in a new object.
+    FairShare totals() {
+        var totals = new FairShare(shares.limit());
+        shares.largestClientIds(Integer.MAX_VALUE)
+                .forEach(client -> totals.add(client.owner(), client.amount()));
+        for (var holding : shares.largestOwners(Integer.MAX_VALUE)) {
+            totals.add(holding.owner(), holding.amount() - totals.usedBy(holding.owner()));
+        }
+        excess.forEach(totals::add);
+        return totals;
+    }
+}
