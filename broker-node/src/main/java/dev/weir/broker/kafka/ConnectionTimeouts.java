@@ -61,6 +61,12 @@ final class ConnectionTimeouts {
         return frame.bytesSinceWaitStart() < lateMs * MIN_BYTES_PER_MS;
     }
 
+    /// Returns whether a partially received request is ahead of the minimum rate. Its measurement
+    /// must then restart, so that a client cannot send most of a large request and then hold it.
+    static boolean isAhead(RequestFrame frame, long nowMs) {
+        return frame.bytesSinceWaitStart() > (nowMs - frame.waitStartMs()) * MIN_BYTES_PER_MS;
+    }
+
     private static @Nullable PendingWrite pendingWrite(Channel channel) {
         var outbound = channel.unsafe().outboundBuffer();
         if (outbound == null || outbound.isEmpty()) {

@@ -8,14 +8,20 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/// Accumulates the bytes of one Kafka request as they arrive. The array is never reused, because
-/// its batches are passed to logs and to other nodes without a copy.
+/// Accumulates the bytes of one Kafka request as they arrive, in an array that grows with them and
+/// not with the announced size. The array is never reused, because its batches are passed to logs
+/// and to other nodes without a copy.
 ///
 /// Not thread-safe: used only on the connection's event loop.
 final class RequestFrame {
 
-    /// The whole array is allocated only after this many bytes have arrived.
-    private static final int MAX_INITIAL_BYTES = 1 << 20;
+    /// The array is not divided into steps below this size.
+    private static final int MIN_DIVIDED_BYTES = 256;
+
+    /// Up to this size, the array grows in large steps, so that ordinary requests are hardly copied.
+    private static final int MAX_ORDINARY_BYTES = 2 << 20;
+
+    private static final int ORDINARY_GROWTH_FACTOR = 8;
 
     private final int sizeBytes;
     private final int capacityBytes;
@@ -32,7 +38,7 @@ final class RequestFrame {
     /// @param apiKey the first two bytes of the request, which have already been read
     /// @param sizeBytes the length that the client announced
     /// @param capacityBytes the number of bytes to keep; below `sizeBytes` only for Produce
-    /// @param memory holds `capacityBytes`
+    /// @param memory must be charged for [#arrayBytesFor] before each [#append]
     RequestFrame(
             short apiKey,
             int sizeBytes,
@@ -45,7 +51,7 @@ final class RequestFrame {
         this.oversized =
                 capacityBytes < sizeBytes ? new OversizedProduceTrimmer(capacityBytes) : null;
         this.waitStartMs = nowMs;
-        this.bytes = new byte[Math.min(capacityBytes, MAX_INITIAL_BYTES)];
+        this.bytes = new byte[Short.BYTES];
         ByteBuffer.wrap(bytes).putShort(apiKey);
         storedBytes = Short.BYTES;
         receivedBytes = Short.BYTES;
@@ -80,6 +86,25 @@ final class RequestFrame {
         return receivedBytes - bytesAtWaitStart;
     }
 
+    /// Returns the size that the array has after `source` has been appended: at most eight times the
+    /// bytes that have arrived, or twice as many if it is large. The steps are fractions of the
+    /// final size, so the last one copies no more than such a fraction.
+    int arrayBytesFor(ByteBuf source) {
+        if (storedBytes < bytes.length) {
+            return bytes.length;
+        }
+        long arrivedBytes = (long) storedBytes + source.readableBytes();
+        int size = capacityBytes;
+        while (size > MIN_DIVIDED_BYTES) {
+            int smaller = size / (size > MAX_ORDINARY_BYTES ? 2 : ORDINARY_GROWTH_FACTOR);
+            if (smaller < arrivedBytes) {
+                break;
+            }
+            size = smaller;
+        }
+        return size;
+    }
+
     /// Consumes some or all of the bytes that belong to this request.
     ///
     /// @throws IllegalArgumentException if an oversized request cannot be shortened to fit
@@ -93,7 +118,7 @@ final class RequestFrame {
                             + " bytes");
         }
         if (storedBytes == bytes.length) {
-            bytes = Arrays.copyOf(bytes, capacityBytes);
+            bytes = Arrays.copyOf(bytes, arrayBytesFor(source));
         }
         int needed = Math.min(sizeBytes - receivedBytes, bytes.length - storedBytes);
         int taken = Math.min(source.readableBytes(), needed);

@@ -30,19 +30,25 @@ final class RequestMemoryTracker {
         this.frameBytes = new AtomicLong(frameBytes);
     }
 
+    /// Takes ownership of further bytes of the frame, which must already have been acquired.
+    void addFrameBytes(long bytes) {
+        frameBytes.addAndGet(bytes);
+    }
+
     /// Counts the parsed request. Must be called before [#releaseAll].
     ///
     /// @return false if the request must be dropped. Requests are admitted by their bytes, so
     ///   several that each take far more once parsed can have been admitted together
     boolean tryAddObjects(long bytes) {
-        budget.charge(bytes);
-        long ownBytes = objectBytes.addAndGet(bytes) + frameBytes.get();
-        if (bytes <= Math.max(ALWAYS_ADMITTED_BYTES, ALWAYS_ADMITTED_FACTOR * frameBytes.get())) {
-            return true;
+        boolean fits = budget.tryOverdraw(bytes, OVERDRAFT_FACTOR);
+        if (!fits) {
+            budget.charge(bytes);
         }
+        long ownBytes = objectBytes.addAndGet(bytes) + frameBytes.get();
         // A request that is almost alone is admitted whatever its size.
-        return budget.usedBytes()
-                <= Math.max(OVERDRAFT_FACTOR * budget.limitBytes(), ownBytes + budget.limitBytes());
+        return fits
+                || bytes <= Math.max(ALWAYS_ADMITTED_BYTES, ALWAYS_ADMITTED_FACTOR * frameBytes.get())
+                || budget.usedBytes() <= ownBytes + budget.limitBytes();
     }
 
     /// Counts the request a second time, for a queued task that may outlive the connection.

@@ -31,7 +31,7 @@ final class ResponseMemoryTracker {
         this.host = host;
         this.api = api;
         boolean isCounted = api != KafkaApi.PRODUCE && api != KafkaApi.FETCH;
-        this.lease = isCounted ? host.context().memory().responses().lease() : null;
+        this.lease = isCounted ? host.context().memory().responses().lease(host.owner()) : null;
     }
 
     /// Counts a part of the response by its serialized size, and returns whether it fits.

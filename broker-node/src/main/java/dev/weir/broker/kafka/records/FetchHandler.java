@@ -5,6 +5,7 @@ import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.LeaderHintResolver;
+import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.mailbox.StreamTimer;
 
@@ -16,11 +17,8 @@ import org.apache.kafka.common.protocol.Errors;
 /// incremental fetch sessions (KIP-227).
 public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
 
-    /// The maximum number of cached sessions, the same as Kafka's default.
-    private static final int MAX_SESSIONS = 1_000;
-
-    /// The estimated heap usage of one partition in a session.
-    private static final int PARTITION_BYTES = 400;
+    /// The maximum number of cached sessions. One client's share is Kafka's default of 1,000.
+    private static final int MAX_SESSIONS = 1_334;
 
     /// The first version that names topics by id.
     private static final int BY_ID_VERSION = 13;
@@ -29,19 +27,19 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
 
     /// Creates the handler.
     ///
-    /// @param memoryBytes the heap limit for cached fetch sessions
+    /// @param sessionMemory is charged for cached fetch sessions
     public FetchHandler(
             FetchService service,
             LeaderHintResolver leaders,
             StreamTimer timers,
             RequestMeters meters,
-            long memoryBytes) {
+            MemoryBudget sessionMemory) {
         this(
                 new FetchSessionCache(
                         new FetchSession.Context(
                                 new FetchReplicaResolver(service, leaders), timers, meters),
                         MAX_SESSIONS,
-                        Math.clamp(memoryBytes / PARTITION_BYTES, 1, Integer.MAX_VALUE),
+                        sessionMemory,
                         StreamTimer::nowMs));
     }
 
@@ -63,7 +61,9 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
         // A request without partitions only closes a session.
         boolean isCached = epoch == FetchSessionCache.INITIAL_EPOCH && !request.topics().isEmpty();
         var slot =
-                isCached ? sessions.open(principal, isById(call), partitionCount(request)) : null;
+                isCached
+                        ? sessions.open(call.caller(), isById(call), partitionCount(request))
+                        : null;
         if (slot == null) {
             sessions.sessionless().handle(new InFlightFetch(request, call, true, 0));
         } else {

@@ -3,7 +3,11 @@ package dev.weir.broker.kafka.records;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
+import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
 
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +18,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 
 /// A node's cache of incremental fetch sessions (KIP-227), limited by the number of sessions and
-/// their total number of partitions. A client that gets no session sends full fetch requests.
+/// the memory of their partitions. Both are divided among the sessions' owners. A client that gets
+/// no session sends full fetch requests.
 ///
 /// Thread-safe.
 final class FetchSessionCache {
@@ -27,30 +32,35 @@ final class FetchSessionCache {
     /// The idle time after which a session can be evicted.
     private static final long EVICTION_IDLE_MS = 2 * 60_000L;
 
+    /// The estimated heap usage of one partition in a session.
+    static final int PARTITION_BYTES = 400;
+
     private final FetchSession.Context context;
-    private final int maxSessions;
-    private final int maxPartitions;
+    private final MemoryBudget memory;
     private final LongSupplier clock;
 
     @GuardedBy("this")
     private final Map<Integer, Entry> entries = new HashMap<>();
 
     @GuardedBy("this")
-    private long partitions;
+    private final FairShare sessions;
 
     /// A cached session with its id and next expected epoch.
     static final class Entry {
 
         private final int id;
         private final FetchSession session;
-        private final Principal owner;
+        private final Principal principal;
+        private final ResourceOwner owner;
         private final boolean isById;
         private int nextEpoch = 1;
         private long lastUsedMs;
         private int partitions;
 
-        private Entry(int id, FetchSession session, Principal owner, boolean isById, long nowMs) {
-            this.owner = owner;
+        private Entry(
+                int id, FetchSession session, RequestContext caller, boolean isById, long nowMs) {
+            this.principal = caller.principal();
+            this.owner = caller.owner();
             this.lastUsedMs = nowMs;
             this.id = id;
             this.session = session;
@@ -73,14 +83,17 @@ final class FetchSessionCache {
 
     /// Creates an empty cache.
     ///
-    /// @param maxPartitions the maximum number of partitions across all sessions
+    /// @param memory is charged for the partitions of the sessions
     /// @param clock a monotonic clock in milliseconds
     FetchSessionCache(
-            FetchSession.Context context, int maxSessions, int maxPartitions, LongSupplier clock) {
-        this.maxPartitions = maxPartitions;
+            FetchSession.Context context,
+            int maxSessions,
+            MemoryBudget memory,
+            LongSupplier clock) {
+        this.memory = memory;
         this.clock = clock;
         this.context = context;
-        this.maxSessions = maxSessions;
+        this.sessions = new FairShare(maxSessions);
     }
 
     /// Returns a temporary session for a single fetch.
@@ -91,10 +104,10 @@ final class FetchSessionCache {
     /// Creates a cached session.
     ///
     /// @param partitionCount the number of partitions in the first fetch
-    /// @return `null` if the cache is full
-    synchronized @Nullable Entry open(Principal owner, boolean isById, int partitionCount) {
+    /// @return `null` if the caller's share of the cache is full
+    synchronized @Nullable Entry open(RequestContext caller, boolean isById, int partitionCount) {
         evict();
-        if (entries.size() >= maxSessions || partitions + partitionCount > maxPartitions) {
+        if (!sessions.admits(caller.owner(), 1)) {
             return null;
         }
         int id;
@@ -103,9 +116,12 @@ final class FetchSessionCache {
         } while (entries.containsKey(id));
         int sessionId = id;
         var session = new FetchSession(context, true, () -> close(sessionId));
-        var entry = new Entry(id, session, owner, isById, clock.getAsLong());
+        var entry = new Entry(id, session, caller, isById, clock.getAsLong());
+        if (!trySetPartitions(entry, partitionCount)) {
+            return null;
+        }
         entries.put(id, entry);
-        setPartitions(entry, partitionCount);
+        sessions.add(entry.owner, 1);
         return entry;
     }
 
@@ -125,7 +141,7 @@ final class FetchSessionCache {
     /// response names the session's topics.
     synchronized @Nullable Entry find(int id, Principal caller) {
         var entry = entries.get(id);
-        return entry != null && entry.owner.equals(caller) ? entry : null;
+        return entry != null && entry.principal.equals(caller) ? entry : null;
     }
 
     /// Validates the epoch of a request and advances the session to the next epoch.
@@ -149,8 +165,7 @@ final class FetchSessionCache {
         if (entries.get(entry.id) != entry) {
             return false;
         }
-        setPartitions(entry, entry.session.partitionCount() + requestPartitions);
-        if (partitions > maxPartitions) {
+        if (!trySetPartitions(entry, entry.session.partitionCount() + requestPartitions)) {
             close(entry.id);
             return false;
         }
@@ -158,16 +173,23 @@ final class FetchSessionCache {
     }
 
     @GuardedBy("this")
-    private void setPartitions(Entry entry, int count) {
-        partitions += count - entry.partitions;
+    private boolean trySetPartitions(Entry entry, int count) {
+        long growth = ((long) count - entry.partitions) * PARTITION_BYTES;
+        if (growth < 0) {
+            memory.forOwner(entry.owner).release(-growth);
+        } else if (growth > 0 && !memory.forOwner(entry.owner).tryAcquireWithinShare(growth)) {
+            return false;
+        }
         entry.partitions = count;
+        return true;
     }
 
     /// Closes and removes a session, if it exists.
     synchronized void close(int id) {
         var entry = entries.remove(id);
         if (entry != null) {
-            setPartitions(entry, 0);
+            var _ = trySetPartitions(entry, 0);
+            sessions.add(entry.owner, -1);
             entry.session.close();
         }
     }
