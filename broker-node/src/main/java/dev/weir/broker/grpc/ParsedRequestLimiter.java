@@ -53,6 +53,7 @@ public final class ParsedRequestLimiter<Q, A>
     private final MethodDescriptor.Marshaller<Q> marshaller;
     private final ServerCallHandler<Q, A> handler;
     private final MemoryBudget budget;
+    private final MemoryBudget buffers;
     private final int maxParts;
 
     /// An empty message that replaces a rejected one. A marshaller cannot end a call with a clear
@@ -60,10 +61,12 @@ public final class ParsedRequestLimiter<Q, A>
     private final Q rejectedMarker;
 
     @SuppressWarnings("unchecked") // A message's builder builds the same type.
-    private ParsedRequestLimiter(ServerMethodDefinition<Q, A> method, MemoryBudget budget) {
+    private ParsedRequestLimiter(
+            ServerMethodDefinition<Q, A> method, MemoryBudget budget, MemoryBudget buffers) {
         this.marshaller = method.getMethodDescriptor().getRequestMarshaller();
         this.handler = method.getServerCallHandler();
         this.budget = budget;
+        this.buffers = buffers;
         this.maxParts = ParsedRequestLimits.maxParts(budget);
         var empty = (Message) marshaller.parse(InputStream.nullInputStream());
         this.rejectedMarker = (Q) empty.newBuilderForType().build();
@@ -72,9 +75,11 @@ public final class ParsedRequestLimiter<Q, A>
     /// Returns a copy of `service` with a limiter on each method.
     ///
     /// @param budget is charged for unary requests, and determines the maximum number of parts
+    /// @param buffers is charged for the bytes that have not been parsed yet
     public static ServerServiceDefinition wrap(
-            ServerServiceDefinition service, MemoryBudget budget) {
-        var methods = service.getMethods().stream().map(method -> wrap(method, budget)).toList();
+            ServerServiceDefinition service, MemoryBudget budget, MemoryBudget buffers) {
+        var methods =
+                service.getMethods().stream().map(method -> wrap(method, budget, buffers)).toList();
         var descriptor =
                 ServiceDescriptor.newBuilder(service.getServiceDescriptor().getName())
                         .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
@@ -85,8 +90,8 @@ public final class ParsedRequestLimiter<Q, A>
     }
 
     private static <Q, A> ServerMethodDefinition<Q, A> wrap(
-            ServerMethodDefinition<Q, A> method, MemoryBudget budget) {
-        var limiter = new ParsedRequestLimiter<>(method, budget);
+            ServerMethodDefinition<Q, A> method, MemoryBudget budget, MemoryBudget buffers) {
+        var limiter = new ParsedRequestLimiter<>(method, budget, buffers);
         var descriptor = method.getMethodDescriptor();
         return ServerMethodDefinition.create(
                 descriptor.toBuilder(limiter, descriptor.getResponseMarshaller()).build(), limiter);
@@ -158,21 +163,26 @@ public final class ParsedRequestLimiter<Q, A>
 
     @Override
     public ServerCall.Listener<Q> startCall(ServerCall<Q, A> call, Metadata headers) {
-        var listener = new Listener(call, handler.startCall(call, headers));
-        if (call.getMethodDescriptor().getType().clientSendsOneMessage()) {
-            PartialRequestLimiter.track(listener::reject);
-        }
+        var owner = CallerInterceptor.caller().owner();
+        var listener = new Listener(call, budget.forOwner(owner), handler.startCall(call, headers));
+        PartialRequestLimiter.track(
+                buffers.forOwner(owner),
+                call.getMethodDescriptor().getType().clientSendsOneMessage()
+                        ? listener::reject
+                        : null);
         return listener;
     }
 
     private final class Listener extends SimpleForwardingServerCallListener<Q> {
 
         private final ServerCall<Q, A> call;
+        private final MemoryBudget share;
         private long countedBytes;
         private boolean isRejected;
 
-        Listener(ServerCall<Q, A> call, ServerCall.Listener<Q> service) {
+        Listener(ServerCall<Q, A> call, MemoryBudget share, ServerCall.Listener<Q> service) {
             super(service);
+            this.share = share;
             this.call = call;
         }
 
@@ -210,7 +220,7 @@ public final class ParsedRequestLimiter<Q, A>
                 return true;
             }
             long bytes = (long) PARSED_FACTOR * request.getSerializedSize();
-            boolean isAdmitted = budget.tryAcquire(bytes);
+            boolean isAdmitted = share.tryAcquire(bytes);
             countedBytes += isAdmitted ? bytes : 0;
             return isAdmitted;
         }
@@ -238,7 +248,7 @@ public final class ParsedRequestLimiter<Q, A>
 
         private void release() {
             if (countedBytes > 0) {
-                budget.release(countedBytes);
+                share.release(countedBytes);
                 countedBytes = 0;
             }
         }

@@ -10,6 +10,7 @@ import dev.weir.broker.limits.OverloadErrors;
 import dev.weir.broker.limits.ResponseMemoryLimiter;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.ProtocolDetector;
+import dev.weir.broker.security.RequestContext;
 
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -48,7 +49,7 @@ public record ResponseSizeLimiter(ResponseMemoryLimiter memory) implements Serve
         if (hasRecords) {
             return next.startCall(call, headers);
         }
-        var counted = new CountedCall<>(call, memory);
+        var counted = new CountedCall<>(call, memory, CallerInterceptor.caller());
         return new SimpleForwardingServerCallListener<>(next.startCall(counted, headers)) {
             @Override
             public void onReady() {
@@ -78,12 +79,14 @@ public record ResponseSizeLimiter(ResponseMemoryLimiter memory) implements Serve
     private static final class CountedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
         private final ResponseMemoryLimiter memory;
+        private final RequestContext caller;
         private final Queue<ResponseMemoryLimiter.Lease> unsent = new ConcurrentLinkedQueue<>();
         private volatile boolean isRejected;
         private volatile boolean isEnded;
 
-        CountedCall(ServerCall<Q, A> call, ResponseMemoryLimiter memory) {
+        CountedCall(ServerCall<Q, A> call, ResponseMemoryLimiter memory, RequestContext caller) {
             super(call);
+            this.caller = caller;
             this.memory = memory;
         }
 
@@ -97,7 +100,7 @@ public record ResponseSizeLimiter(ResponseMemoryLimiter memory) implements Serve
                 super.sendMessage(response);
                 return;
             }
-            var lease = memory.lease();
+            var lease = memory.lease(caller.owner());
             if (!lease.trySet(bytes)) {
                 reject(bytes);
                 return;

@@ -100,7 +100,7 @@ public final class FetchGrpcHandler extends FetchServiceGrpc.FetchServiceImplBas
             BiFunction<RequestContext, FetchMemoryLimiter.Lease, CompletableFuture<A>> handler) {
         var caller = CallerInterceptor.caller();
         var call = (ServerCallStreamObserver<R>) observer;
-        var memory = resources.memory(caller).fetch().lease();
+        var memory = resources.memory(caller).fetch().lease(caller.owner());
         CompletableFuture<A> result;
         try {
             result = handler.apply(caller, memory);

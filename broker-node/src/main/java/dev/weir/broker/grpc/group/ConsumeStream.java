@@ -124,7 +124,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         this.caller = caller;
         this.call = call;
         this.options = options;
-        this.memory = streams.largeBatches().lease(this::revokeMemory);
+        this.memory = streams.largeBatches().lease(caller.owner(), this::revokeMemory);
         this.throttle =
                 streams.resources()
                         .quotas()

@@ -108,9 +108,10 @@ public record ConsumeStreamFactory(
 
     /// Reserves the stream's memory and starts its thread.
     ///
-    /// @throws ApiException `NODE_OVERLOADED` if the budget is exhausted
+    /// @throws ApiException `NODE_OVERLOADED` if the caller's share of the budget is exhausted
     private void run(ConsumeStream stream, RequestContext caller) {
-        if (!memory.tryAcquire(ConsumeOptions.CREDIT_BYTES)) {
+        var share = memory.forOwner(caller.owner());
+        if (!share.tryAcquireWithinShare(ConsumeOptions.CREDIT_BYTES)) {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.NODE_OVERLOADED,
@@ -130,7 +131,7 @@ public record ConsumeStreamFactory(
                                     } finally {
                                         resources.meters(caller).streams("group", -1);
                                         streams.remove(stream);
-                                        memory.release(ConsumeOptions.CREDIT_BYTES);
+                                        share.release(ConsumeOptions.CREDIT_BYTES);
                                     }
                                 });
     }

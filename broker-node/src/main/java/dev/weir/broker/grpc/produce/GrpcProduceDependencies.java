@@ -36,7 +36,7 @@ public record GrpcProduceDependencies(
     }
 
     MemoryBudget budget(RequestContext caller) {
-        return resources.memory(caller).produce();
+        return resources.memory(caller).produce().forOwner(caller.owner());
     }
 
     RequestMeters meters(RequestContext caller) {

@@ -15,6 +15,7 @@ import dev.weir.broker.error.StreamErrors;
 import dev.weir.broker.grpc.ExpiringStream;
 import dev.weir.broker.grpc.StreamOutbox;
 import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.OverloadErrors;
 import dev.weir.broker.limits.StreamIdleTimeout;
@@ -41,7 +42,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 ///
 /// Three limits bound its memory: the producer's credit, the number of requests whose response has
 /// not been sent ([ApiLimits#MAX_PENDING_REQUESTS]), and the node's
-/// [MemoryBudget][dev.weir.broker.limits.MemoryBudget]. At either of the last two, the stream stops
+/// [MemoryBudget]. At either of the last two, the stream stops
 /// reading and HTTP/2 flow control applies backpressure. A request that exceeds the credit is
 /// rejected. The stream also stops reading while the client exceeds its quota.
 ///
@@ -53,6 +54,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
 
     private final GrpcProduceDependencies context;
     private final RequestContext caller;
+    private final MemoryBudget budget;
     private final ServerCallStreamObserver<ProduceResponse> call;
     private final StreamOutbox<ProduceResponse> outbox;
     private final SerialExecutor encoding;
@@ -88,6 +90,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
             ServerCallStreamObserver<ProduceResponse> call) {
         this.context = context;
         this.caller = caller;
+        this.budget = context.budget(caller);
         this.session = context.newSession(caller);
         this.partitionCounts = context.partitionCounts().new Subscriber(this::sendPartitionCount);
         this.ackTimeoutMs = caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
@@ -154,13 +157,12 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         context.meters(caller).produceReceived(size);
         long memoryBytes = ProduceRequestDispatcher.memoryBytes(request);
         var admission =
-                context.budget(caller)
-                        .acquire(
-                                memoryBytes,
-                                () -> {
-                                    process(request, size, memoryBytes);
-                                    requestNext();
-                                });
+                budget.acquire(
+                        memoryBytes,
+                        () -> {
+                            process(request, size, memoryBytes);
+                            requestNext();
+                        });
         switch (admission) {
             case ADMITTED -> {
                 process(request, size, memoryBytes);
@@ -168,7 +170,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
             }
             case QUEUED -> context.meters(caller).budgetWait();
             case REJECTED -> {
-                reject(request, size, OverloadErrors.ofMemory(context.budget(caller)));
+                reject(request, size, OverloadErrors.ofMemory(budget));
                 requestNext();
             }
         }
@@ -248,7 +250,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         private final int topicPartitions;
 
         PendingRequest(ProduceRequest request, int size, long memoryBytes) {
-            super(context.budget(caller), memoryBytes, context.meters(caller));
+            super(budget, memoryBytes, context.meters(caller));
             this.topicPartitions =
                     request.hasTopicPartitions() ? request.getTopicPartitions() : UNSET;
             this.requestId = request.getRequestId();
