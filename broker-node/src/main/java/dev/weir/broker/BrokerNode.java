@@ -25,6 +25,7 @@ import dev.weir.broker.lifecycle.core.LifecycleSettings;
 import dev.weir.broker.limits.NodeProbes;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.ResourceUsageRegistry;
+import dev.weir.broker.limits.TopicMemory;
 import dev.weir.broker.logging.Logging;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
@@ -143,7 +144,10 @@ public final class BrokerNode implements AutoCloseable {
         this.halt = halt;
         this.audit = new AuditRecorder(config.nodeId());
         this.tls = config.find(BrokerConfigKey.TLS_DIR) == null ? null : NodeTls.load(config);
-        this.budgets = ServiceWiring.Budgets.of(MemoryLimits.of(config));
+        this.budgets =
+                MemoryLimits.of(config)
+                        .createBudgets(
+                                config.get(BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES), resourceUsage);
     }
 
     /// Starts a node and waits until it is ready.
@@ -276,13 +280,15 @@ public final class BrokerNode implements AutoCloseable {
         var links = new DeferredReplicaLinks();
         var requests = new ControllerRequestRelay();
         var throttles = CatchUpThrottles.unlimited();
+        var producerState = MemoryLimits.forProducerState();
         var ports =
                 new PartitionDependencies(
                         links,
                         requests,
                         transactionChannel,
                         throttles,
-                        this::onReplicationBytesHeld);
+                        this::onReplicationBytesHeld,
+                        Optional.of(producerState));
         var data =
                 DataDirectories.open(
                         ComponentConfigs.dataDirectory(config),
@@ -314,6 +320,8 @@ public final class BrokerNode implements AutoCloseable {
 
         warnIfOlderCopy(data, metadata);
         startThrottles(throttles, source);
+        NodeGauges.registerProducerState(metrics, producerState);
+        resourceUsage.register(() -> producerState.usage(source.image().security()::userNames));
         var loop = loops.workers().next();
         var replication = startReplication(data, links, metadata.channels(), loop);
         links.setReader(
@@ -335,6 +343,7 @@ public final class BrokerNode implements AutoCloseable {
         shutdown.add(Component.SERVICES, services::close);
         transactionChannel.connect(services.transactionChannel());
         audit.start(services.auditWriter());
+        problems.addSource(audit::problem);
         metrics.count(NodeMetric.AUDIT_DROPPED, audit::droppedEvents);
         NodeGauges.registerBudgets(metrics, services.budgets());
         shutdown.add(Component.PEER_NAMES, PeerDnsPrefetcher.start(source));
@@ -518,6 +527,10 @@ public final class BrokerNode implements AutoCloseable {
                         data.clock()::mayExpire,
                         transactionChannel);
         shutdown.add(Component.GROUPS, groups::close);
+        resourceUsage.register(groups::usage);
+        int maxReplicas = MemoryLimits.maxReplicas();
+        resourceUsage.register(
+                () -> TopicMemory.usage(metadata.image().topics(), config.nodeId(), maxReplicas));
         var identity =
                 new ServerIdentity(
                         config.clusterId(),
@@ -596,6 +609,7 @@ public final class BrokerNode implements AutoCloseable {
         shutdown.add(Component.CONFIG_REPORTER, reporter::close);
         Consumer<ClusterImage> onApplied =
                 image -> {
+                    budgets.onReplicaCount().accept(data.partitions().all().size());
                     retention.onImage(image);
                     reporter.onImage(image);
                 };

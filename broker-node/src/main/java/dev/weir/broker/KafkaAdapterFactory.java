@@ -12,6 +12,7 @@ import dev.weir.broker.kafka.KafkaAdapter;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.KafkaListenerContext;
+import dev.weir.broker.kafka.KeyedEntries;
 import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.kafka.admin.AdminHandlerRegistrar;
 import dev.weir.broker.kafka.gateway.GatewayApis;
@@ -26,6 +27,7 @@ import dev.weir.broker.kafka.records.MetadataHandler;
 import dev.weir.broker.kafka.records.OffsetForLeaderEpochHandler;
 import dev.weir.broker.kafka.records.ProduceHandler;
 import dev.weir.broker.kafka.transaction.TransactionHandlerRegistrar;
+import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProducerIdService;
@@ -43,6 +45,7 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /// Creates the Kafka protocol adapter for a listener, with a handler for each supported Kafka API
 /// that calls the node's services.
@@ -58,6 +61,7 @@ record KafkaAdapterFactory(
         QuorumProgressService quorum,
         GroupService groups,
         TransactionService transactions,
+        MemoryBudget fetchSessionMemory,
         StreamTimer timers) {
 
     /// Creates an adapter for the client listener, or for the internal listener, which serves nodes
@@ -66,6 +70,12 @@ record KafkaAdapterFactory(
     /// @param gateway relays the requests of clients if the cluster has one advertised address
     KafkaAdapter createAdapter(
             KafkaListenerContext context, OpenStreamRegistry streams, GatewayService gateway) {
+        if (!context.isInternal() && !KeyedEntries.isInUse()) {
+            LoggerFactory.getLogger(KafkaAdapterFactory.class)
+                    .warn(
+                            "The work for a Kafka request is not limited, because kafka-clients"
+                                    + " precedes weir.jar on the class path. Put weir.jar first");
+        }
         var address = context.isInternal() ? null : dependencies.config().kafkaAdvertisedAddress();
         var endpoint = address == null ? null : new Endpoint(address.host(), address.port());
         var handlers = handlers(view(endpoint));
@@ -95,7 +105,6 @@ record KafkaAdapterFactory(
 
     private void registerDataHandlers(KafkaHandlerRegistry handlers, KafkaClusterView node) {
         var leaderResolver = new LeaderHintResolver(node, dependencies.partitions());
-        long sessionBytes = MemoryLimits.of(dependencies.config()).clientBytes();
         var topicCreator =
                 new AutoTopicCreator(
                         admin.topics(), dependencies.config().autoCreateTopicsEnabled());
@@ -111,7 +120,7 @@ record KafkaAdapterFactory(
                                 leaderResolver,
                                 timers,
                                 dependencies.metrics(),
-                                sessionBytes))
+                                fetchSessionMemory))
                 .register(
                         KafkaApi.LIST_OFFSETS,
                         ListOffsetsRequestData::new,

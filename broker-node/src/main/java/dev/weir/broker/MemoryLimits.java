@@ -7,30 +7,62 @@ import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.ListenerMemoryBudgets;
 import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.ParentMemoryBudget;
+import dev.weir.broker.limits.ResourceUsageRegistry;
 import dev.weir.broker.limits.ResponseMemoryLimiter;
+import dev.weir.broker.limits.TopicMemory;
+import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.core.TransactionalProducerIds;
 
-/// Derives the memory limits of a node from `in.flight.memory.percent`.
-///
-/// That share of the heap is divided into thirds: client requests, requests forwarded by other
-/// nodes, and batches replicated from leaders. A [MemoryBudget] may hold twice its limit when its
-/// queue is full, so each limit is half of its third.
-///
-/// Records being sent to consumers are mostly off-heap. They may use the same share again: two
-/// thirds for clients and one third for other nodes. `Consume` streams decode on the heap and may
-/// use half of the share. Responses without records have the same limits as records.
-///
-/// @param clientBytes the limit for produce requests from clients
-/// @param forwardedBytes the limit for produce requests that other nodes forward
-/// @param laneBytes the limit for batches from leaders, per replication lane
-record MemoryLimits(long clientBytes, long forwardedBytes, long laneBytes) {
+import java.util.EnumMap;
+import java.util.Map;
 
-    /// Derives the limits from `percent` of the maximum heap size `heapBytes`.
+/// Divides the heap and the direct memory of a node, and creates its memory budgets.
+///
+/// [#heapShares] and [#directShares] are the two tables of shares. The JVM limits direct memory to
+/// the size of the heap. In each table, what the fixed shares leave is the limit of a
+/// [ParentMemoryBudget]. The budgets below a parent have limits of their own, which keep one kind of
+/// traffic from delaying another and may add up to more than the parent.
+///
+/// These limits are multiples of `unitBytes`. `in.flight.memory.percent` of the heap is divided into
+/// thirds: produce requests from clients, those that other nodes forward, and batches replicated
+/// from leaders. A [MemoryBudget] may hold twice its limit when its queue is full, so the unit is
+/// half of a third.
+record MemoryLimits(long heapBytes, long unitBytes) {
+
+    /// Consumer groups get an eighth, so that a node can also take over those of two failed nodes.
+    private static final int GROUPS_DIVISOR = 8;
+
+    private static final int TRANSACTIONS_DIVISOR = 8;
+    private static final int PRODUCER_STATE_DIVISOR = 16;
+    private static final int NODE_DIVISOR = 8;
+    private static final long MIN_NODE_BYTES = 12 << 20;
+    private static final int GRPC_BUFFERS_DIVISOR = 5;
+    private static final int KAFKA_BUFFERS_DIVISOR = 2;
+
+    /// The uses of a node's memory.
+    enum Share {
+        /// What clients do not control, such as the metadata or the buffers of idle connections.
+        NODE,
+        /// Including the pending offsets of transactions, which may add half.
+        GROUPS,
+        TRANSACTIONAL_IDS,
+        PRODUCER_STATE,
+        /// Batches from leaders.
+        REPLICATION,
+        /// Serialized responses without records.
+        RESPONSES,
+        /// What the budgets below the parent may hold beyond their owners' shares.
+        EXCESS,
+        /// The parent budget. On the heap, the partition replicas take their memory from it.
+        PARENT
+    }
+
+    /// Derives the limits from the maximum heap size and `in.flight.memory.percent`.
     static MemoryLimits of(long heapBytes, int percent) {
-        long limit = heapBytes / 100 * percent / 3 / 2;
-        return new MemoryLimits(limit, limit, limit / ReplicationLane.values().length);
+        return new MemoryLimits(heapBytes, heapBytes / 100 * percent / 3 / 2);
     }
 
     static MemoryLimits of(BrokerConfig config) {
@@ -39,43 +71,147 @@ record MemoryLimits(long clientBytes, long forwardedBytes, long laneBytes) {
                 config.get(BrokerConfigKey.IN_FLIGHT_MEMORY_PERCENT));
     }
 
-    /// Creates the limit for consumer groups: an eighth of the heap, so that a node can also take
-    /// over the groups of two failed nodes.
+    /// Creates the limit for consumer groups.
     static GroupMemoryBudget forGroups() {
-        return new GroupMemoryBudget(Runtime.getRuntime().maxMemory() / 8);
+        return new GroupMemoryBudget(Runtime.getRuntime().maxMemory() / GROUPS_DIVISOR);
+    }
+
+    /// Creates the limit for the producer state of all replicas: a sixteenth of the heap.
+    static ProducerStateBudget forProducerState() {
+        return new ProducerStateBudget(Runtime.getRuntime().maxMemory() / PRODUCER_STATE_DIVISOR);
     }
 
     /// Returns the limit for the transactional ids of one partition of `__transaction_state`. All
     /// partitions together may use an eighth of the heap, so that one node can coordinate them all.
     static long transactionShardBytes() {
-        return Runtime.getRuntime().maxMemory() / 8 / TransactionalProducerIds.SHARD_COUNT;
+        return Runtime.getRuntime().maxMemory()
+                / TRANSACTIONS_DIVISOR
+                / TransactionalProducerIds.SHARD_COUNT;
     }
 
-    /// Creates the budgets of the client listener.
-    ListenerMemoryBudgets forClients() {
-        return new ListenerMemoryBudgets(
-                new MemoryBudget(clientBytes),
-                new MemoryBudget(clientBytes),
-                new FetchMemoryLimiter(4 * clientBytes),
-                new ResponseMemoryLimiter(4 * clientBytes, StreamTimer::nowMs));
+    /// Returns the number of partition replicas that a node with this heap size may host.
+    static int maxReplicas() {
+        return TopicMemory.maxReplicas(Runtime.getRuntime().maxMemory());
     }
 
-    /// Creates the limit for large batches in `Consume` streams.
-    FetchMemoryLimiter forConsumeStreams() {
-        return new FetchMemoryLimiter(3 * clientBytes);
+    /// Returns the limit for batches from leaders, per replication lane.
+    long laneBytes() {
+        return unitBytes / ReplicationLane.values().length;
     }
 
-    /// Creates the limit for the subscriptions of all fetch streams.
-    MemoryBudget forSubscriptions() {
-        return new MemoryBudget(2 * clientBytes);
+    /// Returns the most that each use may take of the heap, in bytes.
+    Map<Share, Long> heapShares() {
+        var shares = new EnumMap<Share, Long>(Share.class);
+        shares.put(Share.NODE, Math.max(MIN_NODE_BYTES, heapBytes / NODE_DIVISOR));
+        shares.put(Share.GROUPS, heapBytes / GROUPS_DIVISOR * 3 / 2);
+        shares.put(Share.TRANSACTIONAL_IDS, heapBytes / TRANSACTIONS_DIVISOR);
+        shares.put(Share.PRODUCER_STATE, heapBytes / PRODUCER_STATE_DIVISOR);
+        shares.put(Share.REPLICATION, 2 * unitBytes);
+        // Produce requests and other requests on both listeners, and large batches.
+        shares.put(Share.EXCESS, MemoryBudget.excessBytes(4 * unitBytes + largeBatchBytes()));
+        return withParent(shares);
     }
 
-    /// Creates the budgets of the internal listener.
-    ListenerMemoryBudgets forNodes() {
-        return new ListenerMemoryBudgets(
-                new MemoryBudget(forwardedBytes),
-                new MemoryBudget(forwardedBytes),
-                new FetchMemoryLimiter(2 * forwardedBytes),
-                new ResponseMemoryLimiter(2 * forwardedBytes, StreamTimer::nowMs));
+    /// Returns the most that each use may take of the direct memory, in bytes.
+    Map<Share, Long> directShares() {
+        var shares = new EnumMap<Share, Long>(Share.class);
+        shares.put(Share.NODE, heapBytes / NODE_DIVISOR);
+        shares.put(Share.RESPONSES, responseBytes());
+        long bufferBytes = heapBytes / GRPC_BUFFERS_DIVISOR + heapBytes / KAFKA_BUFFERS_DIVISOR;
+        shares.put(
+                Share.EXCESS,
+                MemoryBudget.excessBytes(fetchBytes() + forwardedFetchBytes() + bufferBytes));
+        return withParent(shares);
+    }
+
+    /// The minimum only keeps a node working whose heap is smaller than the supported 64 MB.
+    private Map<Share, Long> withParent(Map<Share, Long> shares) {
+        long fixedBytes = shares.values().stream().mapToLong(Long::longValue).sum();
+        shares.put(Share.PARENT, Math.max(heapBytes - fixedBytes, heapBytes / 8));
+        return shares;
+    }
+
+    /// Returns the part of the heap's parent budget that `replicas` partition replicas take. A third
+    /// always remains for requests.
+    long replicaBytes(int replicas) {
+        return Math.min(
+                (long) replicas * TopicMemory.REPLICA_BYTES, parentBytes(heapShares()) / 3 * 2);
+    }
+
+    private static long parentBytes(Map<Share, Long> shares) {
+        return shares.getOrDefault(Share.PARENT, 0L);
+    }
+
+    private long fetchBytes() {
+        return limitForShare(4 * unitBytes);
+    }
+
+    private long forwardedFetchBytes() {
+        return limitForShare(2 * unitBytes);
+    }
+
+    private long responseBytes() {
+        return limitForShare(4 * unitBytes);
+    }
+
+    private long largeBatchBytes() {
+        return limitForShare(3 * unitBytes);
+    }
+
+    /// Returns the limit of which a client that is alone may use `bytes`.
+    private static long limitForShare(long bytes) {
+        return bytes / 3 * 4;
+    }
+
+    /// Creates the budgets for requests, responses, subscriptions and sessions, and registers them.
+    ///
+    /// @param maxMessageBytes the size of the largest gRPC request, which must fit
+    ServiceWiring.Budgets createBudgets(int maxMessageBytes, ResourceUsageRegistry registry) {
+        var heap = new BudgetTree("in-flight-heap", parentBytes(heapShares()), registry);
+        var direct = new BudgetTree("in-flight-buffers", parentBytes(directShares()), registry);
+        // A response never waits for memory, so the listeners cannot deadlock by sharing it.
+        var responses =
+                new ResponseMemoryLimiter(heap.add("responses", responseBytes()), StreamTimer::nowMs);
+        return new ServiceWiring.Budgets(
+                new ListenerMemoryBudgets(
+                        heap.add("produce-requests", unitBytes),
+                        heap.add("other-requests", unitBytes),
+                        new FetchMemoryLimiter(direct.add("fetched-records", fetchBytes())),
+                        responses),
+                new ListenerMemoryBudgets(
+                        heap.add("forwarded-produce-requests", unitBytes),
+                        heap.add("forwarded-other-requests", unitBytes),
+                        new FetchMemoryLimiter(
+                                direct.add("forwarded-fetched-records", forwardedFetchBytes())),
+                        responses),
+                new FetchMemoryLimiter(heap.add("consume-batches", largeBatchBytes())),
+                heap.add("consume-streams", limitForShare(unitBytes / 2)),
+                heap.add("subscriptions", 2 * unitBytes),
+                heap.add("fetch-sessions", limitForShare(unitBytes)),
+                direct.add(
+                        "grpc-receive-buffers",
+                        Math.max(heapBytes / GRPC_BUFFERS_DIVISOR, 2L * maxMessageBytes)),
+                direct.add("kafka-receive-buffers", heapBytes / KAFKA_BUFFERS_DIVISOR),
+                replicas -> heap.parent.reserve(replicaBytes(replicas)));
+    }
+
+    /// Creates a parent budget and its children, and registers each under its name.
+    private static final class BudgetTree {
+
+        private final ParentMemoryBudget parent;
+        private final ResourceUsageRegistry registry;
+
+        BudgetTree(String name, long limitBytes, ResourceUsageRegistry registry) {
+            var budget = new ParentMemoryBudget(limitBytes);
+            this.parent = budget;
+            this.registry = registry;
+            registry.register(() -> budget.usage(name));
+        }
+
+        MemoryBudget add(String name, long limitBytes) {
+            var budget = new MemoryBudget(limitBytes, parent);
+            registry.register(() -> budget.usage(name));
+            return budget;
+        }
     }
 }

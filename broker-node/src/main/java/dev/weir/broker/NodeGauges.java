@@ -12,6 +12,7 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.NodeMetric;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.log.journal.Journal;
+import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.storage.DataDirectories;
@@ -129,18 +130,20 @@ final class NodeGauges {
         metrics.count(
                 NodeMetric.FETCH_MEMORY_REVOCATIONS,
                 () -> budgets.sumOfFetchMemory(FetchMemoryLimiter::revocations));
-        var clients = budgets.clients().responses();
-        var nodes = budgets.nodes().responses();
-        metrics.gauge(
-                NodeMetric.RESPONSE_MEMORY_USED, () -> clients.usedBytes() + nodes.usedBytes());
-        metrics.count(
-                NodeMetric.RESPONSE_MEMORY_REJECTIONS,
-                () -> clients.rejections() + nodes.rejections());
+        // Both listeners have the same one.
+        var responses = budgets.clients().responses();
+        metrics.gauge(NodeMetric.RESPONSE_MEMORY_USED, responses::usedBytes);
+        metrics.count(NodeMetric.RESPONSE_MEMORY_REJECTIONS, responses::rejections);
     }
 
     static void registerGroups(NodeMetrics metrics, GroupMemoryBudget memory) {
         metrics.gauge(NodeMetric.GROUP_MEMORY_USED, memory::usedBytes);
         metrics.gauge(NodeMetric.GROUP_MEMORY_LIMIT, memory::limitBytes);
+    }
+
+    static void registerProducerState(NodeMetrics metrics, ProducerStateBudget budget) {
+        metrics.gauge(NodeMetric.PRODUCER_STATE_USED, budget::usedBytes);
+        metrics.gauge(NodeMetric.PRODUCER_STATE_LIMIT, budget::limitBytes);
     }
 
     static void registerThrottles(NodeMetrics metrics, CatchUpThrottles throttles) {

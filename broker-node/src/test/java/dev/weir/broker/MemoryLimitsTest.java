@@ -3,21 +3,26 @@ package dev.weir.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.MemoryLimits.Share;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.MemoryBudget.Admission;
+import dev.weir.broker.limits.ResourceUsageRegistry;
+import dev.weir.common.ResourceOwner;
 import dev.weir.replica.core.ReplicationLane;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
-/// Tests that the budgets of [MemoryLimits] together stay within the configured percentage of the
-/// heap.
+/// Tests that the shares and budgets of [MemoryLimits] fit the heap and the direct memory.
 class MemoryLimitsTest {
 
     private static final int REQUEST_BYTES = 1_000;
+    private static final int MESSAGE_BYTES = 4 << 20;
 
     @ParameterizedTest
     @CsvSource({"67108864, 1", "67108864, 10", "536870912, 30", "100000007, 50"})
@@ -34,10 +39,63 @@ class MemoryLimitsTest {
                 .isGreaterThan(heapBytes / 100 * percent * 9 / 10);
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {56, 64, 96, 128, 256, 512, 2_048, 65_536})
+    void sharesFitTheHeapAndTheDirectMemory(long heapMib) {
+        for (int percent = 1; percent <= 50; percent++) {
+            var limits = MemoryLimits.of(heapMib << 20, percent);
+
+            for (var shares : List.of(limits.heapShares(), limits.directShares())) {
+                assertThat(shares.values()).allMatch(bytes -> bytes > 0);
+                assertThat(shares.values().stream().mapToLong(Long::longValue).sum())
+                        .as("%d%%: %s", percent, shares)
+                        .isLessThanOrEqualTo(heapMib << 20);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"64, 0", "64, 1000", "256, 0", "256, 5000", "512, 10000"})
+    void ownerThatFillsAllBudgetsStaysWithinTheParentsAndLeavesMemoryInEach(
+            long heapMib, int replicas) {
+        var limits = MemoryLimits.of(heapMib << 20, 30);
+        var node = limits.createBudgets(MESSAGE_BYTES, new ResourceUsageRegistry());
+        node.onReplicaCount().accept(replicas);
+        var onHeap =
+                List.of(
+                        node.subscriptions(),
+                        node.fetchSessions(),
+                        node.consumeStreams(),
+                        node.clients().produce(),
+                        node.clients().requests(),
+                        node.nodes().produce(),
+                        node.nodes().requests());
+        var offHeap = List.of(node.grpcBuffers(), node.kafkaBuffers());
+        var tenant = ResourceOwner.user("tenant");
+
+        for (var budget : Stream.concat(onHeap.stream(), offHeap.stream()).toList()) {
+            boolean isAdmitted = true;
+            while (isAdmitted) {
+                isAdmitted = budget.forOwner(tenant).tryAcquireAhead(16 << 10);
+            }
+        }
+
+        assertThat(onHeap.stream().mapToLong(MemoryBudget::usedBytes).sum())
+                .isLessThan(limits.heapShares().get(Share.PARENT) - limits.replicaBytes(replicas));
+        assertThat(offHeap.stream().mapToLong(MemoryBudget::usedBytes).sum())
+                .isLessThan(limits.directShares().get(Share.PARENT));
+        assertThat(onHeap)
+                .allMatch(
+                        budget ->
+                                budget.forOwner(ResourceOwner.user("other"))
+                                        .tryAcquireWithinShare(16 << 10));
+    }
+
     private static List<MemoryBudget> budgets(MemoryLimits shares) {
         var budgets = new ArrayList<MemoryBudget>();
-        budgets.add(new MemoryBudget(shares.clientBytes()));
-        budgets.add(new MemoryBudget(shares.forwardedBytes()));
+        var node = shares.createBudgets(MESSAGE_BYTES, new ResourceUsageRegistry());
+        budgets.add(node.clients().produce());
+        budgets.add(node.nodes().produce());
         for (var _ : ReplicationLane.values()) {
             budgets.add(new MemoryBudget(shares.laneBytes()));
         }
