@@ -5,6 +5,8 @@ import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.recovery.LogMetadataFileWriter;
 
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongPredicate;
 
 /// Holds a partition log's start offset, the start offset that is checkpointed on disk, and the
 /// producer state at the start offset.
@@ -15,9 +17,12 @@ import java.util.Optional;
 /// files below it that are never read and that the next recovery deletes. The only other change is
 /// a reset, for which [SegmentedLog] writes the checkpoint itself.
 ///
-/// Not thread-safe: used only by the log's writer, except for [#offset]. A [LogStartCheckpoint]
-/// runs on another thread.
+/// Not thread-safe: used only by the log's writer, except for [#offset] and [#retainProducers].
+/// A [LogStartCheckpoint] runs on another thread.
 final class LogStartState {
+
+    /// A snapshot up to this size is not worth shrinking.
+    private static final int SMALL_SNAPSHOT_BYTES = 1_024;
 
     private final LogWritabilityState lifecycle;
     private volatile long offset;
@@ -25,7 +30,7 @@ final class LogStartState {
 
     /// The encoded producer state at the start offset. It is that of an empty log unless a reset
     /// supplied it or the start offset has advanced.
-    private byte[] producerSnapshot;
+    private final AtomicReference<byte[]> producerSnapshot;
 
     /// @param offset the start offset that recovery found
     /// @param producers the producer state at that offset
@@ -33,7 +38,7 @@ final class LogStartState {
         this.lifecycle = lifecycle;
         this.offset = offset;
         this.checkpointedOffset = offset;
-        this.producerSnapshot = producers.encodeSnapshot();
+        this.producerSnapshot = new AtomicReference<>(producers.encodeSnapshot());
     }
 
     /// Returns the first offset that readers may see. Thread-safe.
@@ -49,7 +54,21 @@ final class LogStartState {
 
     /// Returns the encoded producer state at the start offset. The caller must not modify it.
     byte[] producerSnapshot() {
-        return producerSnapshot;
+        return producerSnapshot.get();
+    }
+
+    /// Removes evicted producers from the state at the start offset, which would otherwise keep
+    /// their memory. Thread-safe.
+    void retainProducers(LongPredicate isRetained) {
+        var before = producerSnapshot.get();
+        if (before.length <= SMALL_SNAPSHOT_BYTES) {
+            return;
+        }
+        var states = ProducerStates.decodeSnapshot(before, ProducerStates.DEFAULT_MAX_PRODUCERS);
+        if (states.isPresent()) {
+            states.get().retain(isRetained);
+            producerSnapshot.compareAndSet(before, states.get().encodeSnapshot());
+        }
     }
 
     /// Advances the start offset in memory. Does nothing if it is already at or above `newOffset`.
@@ -66,7 +85,7 @@ final class LogStartState {
         }
         if (newOffset > offset) {
             offset = newOffset;
-            producerSnapshot = producers.snapshotAt(newOffset).encodeSnapshot();
+            producerSnapshot.set(producers.snapshotAt(newOffset).encodeSnapshot());
         }
     }
 
@@ -82,7 +101,7 @@ final class LogStartState {
                                 stateFiles,
                                 generation,
                                 new LogMetadataFileWriter.ProducerSnapshot(
-                                        offset, producerSnapshot)))
+                                        offset, producerSnapshot.get())))
                 : Optional.empty();
     }
 
@@ -103,7 +122,7 @@ final class LogStartState {
 
     /// Replaces the producer state at the start of the log, before a reset writes it to disk.
     void beginReset(byte[] newProducerSnapshot) {
-        producerSnapshot = newProducerSnapshot;
+        producerSnapshot.set(newProducerSnapshot);
     }
 
     /// Publishes the start offset that a reset has made durable.

@@ -5,6 +5,8 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.AbortedIndex;
+import dev.weir.log.producer.ProducerOwner;
+import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.recovery.LogRecovery;
@@ -144,7 +146,15 @@ public final class PartitionLog implements AutoCloseable {
     /// @param batches at least one buffer, each with one batch as in [#append(ByteBuffer, int,
     ///   long)]
     public AppendResult append(List<ByteBuffer> batches, int leaderEpoch, long nowMs) {
-        return counted(log.appendAsLeader(batches, leaderEpoch, nowMs), nowMs);
+        return append(batches, List.of(), leaderEpoch, nowMs);
+    }
+
+    /// Like [#append(List, int, long)], and charges each batch's producer state to its writer.
+    ///
+    /// @param writers one for each batch, or empty if they are not known
+    public AppendResult append(
+            List<ByteBuffer> batches, List<ProducerOwner> writers, int leaderEpoch, long nowMs) {
+        return counted(log.appendAsLeader(batches, writers, leaderEpoch, nowMs), nowMs);
     }
 
     /// Appends batches as a follower, keeping the offsets and epochs that the leader assigned.
@@ -162,7 +172,15 @@ public final class PartitionLog implements AutoCloseable {
     /// Like [#appendReplicated(ByteBuffer, long)], for several consecutive buffers, with one
     /// gathering write. Either all or none are appended.
     public AppendResult appendReplicated(List<ByteBuffer> buffers, long nowMs) {
-        return counted(log.appendAsFollower(buffers, nowMs), nowMs);
+        return counted(log.appendAsFollower(buffers, 0, nowMs), nowMs);
+    }
+
+    /// Like [#appendReplicated(ByteBuffer, long)], for a follower that may be catching up.
+    ///
+    /// @param highWatermark the leader's high watermark. The producers of the batches below it
+    ///   count as active at the batches' timestamps, so that they do not displace recent ones.
+    public AppendResult appendReplicated(ByteBuffer batches, long highWatermark, long nowMs) {
+        return counted(log.appendAsFollower(List.of(batches), highWatermark, nowMs), nowMs);
     }
 
     private AppendResult counted(AppendResult result, long nowMs) {
@@ -195,6 +213,29 @@ public final class PartitionLog implements AutoCloseable {
     public SequenceCheck checkSequence(
             long producerId, short producerEpoch, int baseSequence, int recordCount, long nowMs) {
         return log.producers().check(producerId, producerEpoch, baseSequence, recordCount, nowMs);
+    }
+
+    /// Charges the producer state to a node's budget until the log is closed. Evicts producers of
+    /// this or other logs if the node is then above its limit. Must be called at most once.
+    public void limitProducers(ProducerStateBudget budget) {
+        log.limitProducers(budget);
+    }
+
+    /// Evicts idle producers of this or other logs if the node's budget is nearly used up. Every
+    /// append does the same.
+    ///
+    /// @param nowMs the wall-clock time
+    public void evictProducers(long nowMs) {
+        log.evictProducers(nowMs);
+    }
+
+    /// Returns whether the node's budget allows the leader to append a producer's batch; see
+    /// [ProducerStates#admit]. Always `true` without [#limitProducers].
+    ///
+    /// @param nowMs the wall-clock time
+    public boolean admitProducer(
+            ProducerOwner writer, long producerId, boolean isTransactional, long nowMs) {
+        return log.admitProducer(writer, producerId, isTransactional, nowMs);
     }
 
     /// Returns the first offset that can be read. Thread-safe.

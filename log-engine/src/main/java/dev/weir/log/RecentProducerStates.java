@@ -11,7 +11,7 @@ import java.util.Optional;
 /// such a log remove a marker and need a replay, which can then start near the log end instead of
 /// at the last segment's base offset.
 ///
-/// Not thread-safe: used only by the log's writer.
+/// Used by the log's writer, except that any thread may call [#truncateTo].
 final class RecentProducerStates {
 
     /// The number of appended bytes between copies.
@@ -25,19 +25,23 @@ final class RecentProducerStates {
         appendedBytes += bytes;
         if (appendedBytes >= INTERVAL_BYTES) {
             appendedBytes = 0;
-            older = newer == null ? older : newer;
-            newer = current.copy();
+            add(current.copy());
         }
     }
 
+    private synchronized void add(ProducerStates copy) {
+        older = newer == null ? older : newer;
+        newer = copy;
+    }
+
     /// Discards the copies that reflect batches at or above `endOffset`.
-    void truncateTo(long endOffset) {
+    synchronized void truncateTo(long endOffset) {
         newer = newer != null && newer.mapEndOffset() <= endOffset ? newer : null;
         older = older != null && older.mapEndOffset() <= endOffset ? older : null;
     }
 
     /// Returns the most recent copy, which the caller must not modify.
-    Optional<ProducerStates> latest() {
+    synchronized Optional<ProducerStates> latest() {
         return Optional.ofNullable(newer == null ? older : newer);
     }
 }

@@ -7,6 +7,8 @@ import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.AbortedIndex;
+import dev.weir.log.producer.ProducerOwner;
+import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.recovery.LogMetadataFileWriter;
 import dev.weir.log.recovery.SegmentRepair;
@@ -63,6 +65,7 @@ final class SegmentedLog {
     private final ActiveSegmentFactory segmentFactory;
     private final CompactionCheckpoint compactionFile;
     private final RecentProducerStates recentProducers = new RecentProducerStates();
+    private final ProducerStateAccounting accounting;
 
     /// Whether the directory's volume was open before anything was written for this log.
     private final boolean isCoveredByVolume;
@@ -118,6 +121,7 @@ final class SegmentedLog {
         this.epochs = outcome.epochs();
         this.flushedEpochs = epochs;
         this.producers = opening.producers();
+        this.accounting = new ProducerStateAccounting(start, recentProducers);
         this.aborted = producers.aborted();
         this.lastAppendMs = opening.nowMs();
         this.stateFiles = new LogMetadataFileWriter(files, epochs, start::offset, this::aborted);
@@ -157,6 +161,25 @@ final class SegmentedLog {
         return producers;
     }
 
+    void limitProducers(ProducerStateBudget budget) {
+        accounting.begin(budget, producers);
+    }
+
+    boolean admitProducer(
+            ProducerOwner writer, long producerId, boolean isTransactional, long nowMs) {
+        return accounting.admit(producers, writer, producerId, isTransactional, nowMs);
+    }
+
+    void evictProducers(long nowMs) {
+        accounting.evict(nowMs);
+    }
+
+    private void replaceProducers(ProducerStates replacement) {
+        producers.detach();
+        producers = replacement;
+        aborted = replacement.aborted();
+    }
+
     /// Returns the aborted transactions whose markers are below the end offset. Thread-safe.
     AbortedIndex aborted() {
         return aborted;
@@ -184,7 +207,8 @@ final class SegmentedLog {
     // Appending
 
     /// Assigns offsets and the leader epoch to the batches, one in each buffer, and appends them.
-    AppendResult appendAsLeader(List<ByteBuffer> batches, int leaderEpoch, long nowMs) {
+    AppendResult appendAsLeader(
+            List<ByteBuffer> batches, List<ProducerOwner> writers, int leaderEpoch, long nowMs) {
         lifecycle.requireWritable();
         if (batches.isEmpty() || leaderEpoch < epochs.latestEpoch().orElse(0)) {
             throw new IllegalArgumentException(
@@ -201,11 +225,12 @@ final class SegmentedLog {
             nextOffset = Math.addExact(nextOffset, batch.lastOffsetDelta() + 1L);
             bytes = Math.addExact(bytes, batch.sizeBytes());
         }
-        return write(batches.toArray(ByteBuffer[]::new), bytes, nextOffset, nowMs);
+        var origin = new ProducerStateAccounting.Origin(writers, 0);
+        return write(batches.toArray(ByteBuffer[]::new), origin, bytes, nextOffset, nowMs);
     }
 
     /// Appends batches with the offsets and epochs that the leader assigned.
-    AppendResult appendAsFollower(List<ByteBuffer> buffers, long nowMs) {
+    AppendResult appendAsFollower(List<ByteBuffer> buffers, long committedEndOffset, long nowMs) {
         lifecycle.requireWritable();
         var nextOffset = endOffset;
         var epoch = epochs.latestEpoch().orElse(0);
@@ -230,7 +255,8 @@ final class SegmentedLog {
         if (nextOffset == endOffset) {
             throw new IllegalArgumentException("there are no batches to append");
         }
-        return write(buffers.toArray(ByteBuffer[]::new), bytes, nextOffset, nowMs);
+        var origin = new ProducerStateAccounting.Origin(List.of(), committedEndOffset);
+        return write(buffers.toArray(ByteBuffer[]::new), origin, bytes, nextOffset, nowMs);
     }
 
     private static void requireSize(RecordBatch batch, int bytes) {
@@ -246,7 +272,12 @@ final class SegmentedLog {
         }
     }
 
-    private AppendResult write(ByteBuffer[] buffers, int bytes, long newEndOffset, long nowMs) {
+    private AppendResult write(
+            ByteBuffer[] buffers,
+            ProducerStateAccounting.Origin origin,
+            int bytes,
+            long newEndOffset,
+            long nowMs) {
         lastAppendMs = nowMs;
         var rolled = maybeRoll(bytes, nowMs);
         var active = segments.last().orElseThrow();
@@ -262,13 +293,15 @@ final class SegmentedLog {
         }
         var baseOffset = -1L;
         var newEpochs = epochs;
-        for (var buffer : buffers) {
-            for (var batch : RecordBatches.in(buffer)) {
+        for (int i = 0; i < buffers.length; i++) {
+            for (var batch : RecordBatches.in(buffers[i])) {
                 baseOffset = baseOffset < 0 ? batch.baseOffset() : baseOffset;
                 newEpochs = newEpochs.assign(batch.leaderEpoch(), batch.baseOffset());
                 ProducerStateReplay.apply(producers, batch, nowMs);
+                accounting.onBatch(producers, batch, origin, i, nowMs);
             }
         }
+        accounting.evict(nowMs);
         epochs = newEpochs;
         if (producers.hasTransactions()) {
             // Published before the end offset, so before the high watermark can pass a marker.
@@ -474,15 +507,15 @@ final class SegmentedLog {
         if (isRetry
                 || producers.truncateTo(newEndOffset)
                         == ProducerStates.TruncationResult.REBUILD_NEEDED) {
-            producers =
+            replaceProducers(
                     new ProducerStateReplay(files, segments.all(), newEndOffset, lastAppendMs)
                             .run(
                                     ProducerStates.decodeSnapshot(
                                                     start.producerSnapshot(),
                                                     producers.maxProducers())
                                             .orElseThrow(),
-                                    recentProducers.latest());
-            aborted = producers.aborted();
+                                    recentProducers.latest()));
+            accounting.attach(producers);
         }
         files.deleteProducerSnapshotsAbove(newEndOffset);
         stateFiles.write(generation, epochs, List.of());
@@ -535,10 +568,10 @@ final class SegmentedLog {
         segmentFactory.ensureDirectory();
         files.deleteProducerSnapshotsAbove(-1);
         epochs = newEpochs;
-        producers = newProducers;
-        aborted = newProducers.aborted();
+        replaceProducers(newProducers);
         var encoded = newProducers.encodeSnapshot();
         start.beginReset(encoded);
+        accounting.attach(newProducers);
         stateFiles.write(
                 generation,
                 newEpochs,
@@ -691,6 +724,7 @@ final class SegmentedLog {
     /// journal, which cannot flush a released segment.
     void closeWithoutFlush() {
         lifecycle.markClosed();
+        producers.detach();
         try {
             segments.all().forEach(LogSegment::flushJournaled);
         } catch (LogException _) {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
+import dev.weir.log.producer.ProducerStateBudget;
+
+import java.util.Optional;
 import java.util.function.LongConsumer;
 
 /// The outbound dependencies of a replica: its connections to other replicas and to the controller,
@@ -13,16 +16,28 @@ import java.util.function.LongConsumer;
 /// @param onBytesHeld called with the size of produced data that is retained to be sent to
 ///   followers, and with the negated size when it is released. May be called on any thread; must
 ///   not block or run unrelated work
+/// @param producerBudget the node's limit for producer state, if it has one
 public record PartitionDependencies(
         ReplicaLinks links,
         ReplicaControllerChannel controller,
         TransactionChannel transactions,
         CatchUpThrottles throttles,
-        LongConsumer onBytesHeld) {
+        LongConsumer onBytesHeld,
+        Optional<ProducerStateBudget> producerBudget) {
 
     /// Ports that discard all messages and are never writable.
     public static final PartitionDependencies NONE =
             new PartitionDependencies(ReplicaLinks.NONE, ReplicaControllerChannel.NONE);
+
+    /// Creates ports without a limit for the node's producer state.
+    public PartitionDependencies(
+            ReplicaLinks links,
+            ReplicaControllerChannel controller,
+            TransactionChannel transactions,
+            CatchUpThrottles throttles,
+            LongConsumer onBytesHeld) {
+        this(links, controller, transactions, throttles, onBytesHeld, Optional.empty());
+    }
 
     /// Creates ports without transactions, a throttle or memory accounting.
     public PartitionDependencies(ReplicaLinks links, ReplicaControllerChannel controller) {

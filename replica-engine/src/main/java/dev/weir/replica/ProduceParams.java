@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
+import dev.weir.log.producer.ProducerOwner;
 import dev.weir.replica.core.Acks;
 
 import java.nio.ByteBuffer;
@@ -18,13 +19,33 @@ import java.util.OptionalInt;
 ///   accepted only if its base offset equals the log end offset
 /// @param transactionalId the transactional id that the sender is authorized to use, or empty. It
 ///   is required for a transactional batch, and ignored otherwise
+/// @param writer the client to which the batch's producer state is charged
 public record ProduceParams(
         ByteBuffer batch,
         Acks acks,
         OptionalInt leaderEpoch,
         long deadlineMs,
         boolean keepsOffsets,
-        String transactionalId) {
+        String transactionalId,
+        ProducerOwner writer) {
+
+    /// Creates the parameters for a batch whose client is not known.
+    public ProduceParams(
+            ByteBuffer batch,
+            Acks acks,
+            OptionalInt leaderEpoch,
+            long deadlineMs,
+            boolean keepsOffsets,
+            String transactionalId) {
+        this(
+                batch,
+                acks,
+                leaderEpoch,
+                deadlineMs,
+                keepsOffsets,
+                transactionalId,
+                ProducerOwner.UNKNOWN);
+    }
 
     /// Creates the parameters for a batch that is not transactional.
     public ProduceParams(

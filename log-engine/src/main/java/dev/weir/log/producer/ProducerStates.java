@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 
 /// Tracks the epoch and the last five batches of each idempotent producer of a partition, to detect
 /// duplicates and sequence gaps, and the partition's open and aborted transactions. It corresponds
@@ -27,8 +27,9 @@ import java.util.Set;
 /// - A batch with the same epoch, base sequence and last sequence as one of the last five is a
 ///   duplicate. A producer has at most five batches in flight, so every retry is recognized.
 /// - A producer's state expires after 24 hours without an append. Above [#maxProducers], the
-///   producer that has been idle longest is evicted. A producer with an open transaction does not
-///   expire, is not evicted and does not count toward that limit.
+///   longest idle producers of the largest [owner][ProducerOwner] are evicted. A producer with an
+///   open transaction does not expire, is not evicted and does not count toward that limit.
+/// - While the state is [attached][#attach], the node's budget may evict producers too.
 /// - Unlike in Kafka, the state of a transactional producer does not expire between transactions
 ///   either. A legacy client keeps its epoch, so only its sequences keep a delayed copy of a batch
 ///   out of a later transaction, and the wall clock can jump while that copy is in flight.
@@ -37,7 +38,8 @@ import java.util.Set;
 ///
 /// The state always reflects exactly the batches below [#mapEndOffset].
 ///
-/// Not thread-safe: used only by the partition's writer.
+/// Not thread-safe: used only by the partition's writer. See [ProducerTable] for the budget's
+/// evictions.
 public final class ProducerStates {
 
     /// The number of batches kept per producer, which is also the maximum that it may have in
@@ -57,27 +59,16 @@ public final class ProducerStates {
     private static final int PRODUCER_BYTES = 2 * Long.BYTES + Short.BYTES + Byte.BYTES;
     private static final int BATCH_BYTES = 2 * Integer.BYTES + 3 * Long.BYTES;
 
-    /// The state by producer ID, least recently appended first.
-    private final LinkedHashMap<Long, State> states = new LinkedHashMap<>(2);
+    /// Selecting producers to evict takes a pass over all of them, so one pass also evicts this
+    /// fraction of the limit in advance.
+    private static final int EVICTION_DIVISOR = 128;
 
+    private final ProducerTable states = new ProducerTable();
     private final int maxProducers;
     private long mapEndOffset;
 
     /// Absent until the log has its first transactional batch or marker.
     private @Nullable TransactionStates transactions;
-
-    private static final class State {
-        final short epoch;
-        final ArrayDeque<ProducerBatchMetadata> batches = new ArrayDeque<>(MAX_BATCHES);
-        long lastAppendMs;
-
-        /// The offset of the marker that started this epoch, or -1.
-        long markerOffset = -1;
-
-        State(short epoch) {
-            this.epoch = epoch;
-        }
-    }
 
     /// Creates an empty state.
     ///
@@ -131,7 +122,7 @@ public final class ProducerStates {
     }
 
     private static SequenceCheck check(
-            State state, short producerEpoch, int baseSequence, int recordCount) {
+            ProducerEntry state, short producerEpoch, int baseSequence, int recordCount) {
         if (producerEpoch < state.epoch) {
             return new SequenceCheck.FencedEpoch(state.epoch);
         }
@@ -166,14 +157,14 @@ public final class ProducerStates {
         advanceTo(batch.lastOffset() + 1);
         var state = states.get(producerId);
         if (state == null || state.epoch != producerEpoch || isExpired(producerId, state, nowMs)) {
-            state = new State(producerEpoch);
+            state = new ProducerEntry(producerId, producerEpoch);
         }
-        states.putLast(producerId, state);
         if (state.batches.size() == MAX_BATCHES) {
             state.batches.removeFirst();
         }
         state.batches.addLast(batch);
         state.lastAppendMs = nowMs;
+        put(state);
         evict();
     }
 
@@ -195,13 +186,73 @@ public final class ProducerStates {
         advanceTo(offset + 1);
         var state = unexpiredState(marker.producerId(), nowMs).orElse(null);
         if (state == null || state.epoch < marker.epoch()) {
-            state = new State(marker.epoch());
+            state = new ProducerEntry(marker.producerId(), marker.epoch());
             state.markerOffset = offset;
         }
         state.lastAppendMs = nowMs;
-        states.putLast(marker.producerId(), state);
         transactions().onMarker(marker, offset);
+        put(state);
         evict();
+    }
+
+    private void put(ProducerEntry state) {
+        states.put(
+                state,
+                transactions != null && transactions.openTransaction(state.producerId) != null);
+    }
+
+    /// Charges the producers to a node's budget until [#detach]. From now on, [#charge] must follow
+    /// every append, and any thread may evict producers that have no open transaction.
+    ///
+    /// @param onShrunk called on the evicting thread after many evictions, with a test for the
+    ///   producer ids that remain, so that copies of this state can shrink too; must not block
+    public void attach(ProducerStateBudget budget, Consumer<LongPredicate> onShrunk) {
+        states.attach(budget, onShrunk);
+    }
+
+    /// Releases the producers from the budget, if this state is attached to one.
+    public void detach() {
+        states.detach();
+    }
+
+    /// Charges a producer whose batch or marker has just been applied.
+    ///
+    /// @param writer the client that sent the batch; if unknown, the id determines the owner
+    /// @param activeMs the wall-clock time at which the producer sent the batch
+    public void charge(long producerId, ProducerOwner writer, long activeMs) {
+        states.charge(producerId, writer, activeMs);
+    }
+
+    /// Returns whether the budget allows the leader to append a batch. It always does for a known
+    /// producer, unless the batch starts a transaction. May evict idle producers of any partition.
+    ///
+    /// @param nowMs the wall-clock time
+    public boolean admit(
+            ProducerStateBudget budget,
+            ProducerOwner writer,
+            long producerId,
+            boolean isTransactional,
+            long nowMs) {
+        if (isTransactional
+                && openTransaction(producerId).isEmpty()
+                && !budget.admitsTransaction(writer)) {
+            return false;
+        }
+        return contains(producerId) || budget.admitProducer(writer, nowMs);
+    }
+
+    /// Returns whether the producer has a state, even an expired one.
+    public boolean contains(long producerId) {
+        return states.get(producerId) != null;
+    }
+
+    /// Removes the producers that are not selected, except for those with an open transaction.
+    public void retain(LongPredicate isRetained) {
+        for (var state : states.entries()) {
+            if (!isRetained.test(state.producerId) && openTransaction(state.producerId).isEmpty()) {
+                states.remove(state.producerId);
+            }
+        }
     }
 
     private TransactionStates transactions() {
@@ -293,28 +344,27 @@ public final class ProducerStates {
     /// least recently appended first.
     public List<ActiveProducer> active(long nowMs) {
         var active = new ArrayList<ActiveProducer>();
-        states.forEach(
-                (producerId, state) -> {
-                    if (!isIdle(producerId, state, nowMs)) {
-                        var last = state.batches.peekLast();
-                        active.add(
-                                new ActiveProducer(
-                                        producerId,
-                                        state.epoch,
-                                        last == null ? -1 : last.lastSequence(),
-                                        last == null ? state.lastAppendMs : last.timestampMs(),
-                                        openTransaction(producerId)
-                                                .map(OpenTransaction::firstOffset)
-                                                .orElse(-1L)));
-                    }
-                });
+        for (var state : states.entries()) {
+            if (!isIdle(state.producerId, state, nowMs)) {
+                var last = state.batches.peekLast();
+                active.add(
+                        new ActiveProducer(
+                                state.producerId,
+                                state.epoch,
+                                last == null ? -1 : last.lastSequence(),
+                                last == null ? state.lastAppendMs : last.timestampMs(),
+                                openTransaction(state.producerId)
+                                        .map(OpenTransaction::firstOffset)
+                                        .orElse(-1L)));
+            }
+        }
         return active;
     }
 
     /// Returns the last offset of each producer's latest batch, if its epoch has one.
     public Set<Long> lastOffsets() {
         var offsets = new HashSet<Long>();
-        for (var state : states.values()) {
+        for (var state : states.entries()) {
             if (!state.batches.isEmpty()) {
                 offsets.add(state.batches.getLast().lastOffset());
             }
@@ -327,30 +377,31 @@ public final class ProducerStates {
     ///
     /// @param offset at most [#mapEndOffset]
     public ProducerStates snapshotAt(long offset) {
-        var snapshot = new ProducerStates(maxProducers, offset);
-        states.forEach(
-                (producerId, state) -> {
-                    var retained = new State(state.epoch);
-                    retained.lastAppendMs = state.lastAppendMs;
-                    for (var batch : state.batches) {
-                        if (batch.lastOffset() < offset) {
-                            retained.batches.addLast(batch);
-                        }
-                    }
-                    retained.markerOffset = state.markerOffset < offset ? state.markerOffset : -1;
-                    if (!retained.batches.isEmpty() || retained.markerOffset >= 0) {
-                        snapshot.states.put(producerId, retained);
-                    }
-                });
-        snapshot.transactions = transactions == null ? null : transactions.snapshotAt(offset);
-        return snapshot;
+        return copyBelow(offset, transactions == null ? null : transactions.snapshotAt(offset));
+    }
+
+    private ProducerStates copyBelow(long offset, @Nullable TransactionStates copiedTransactions) {
+        var copy = new ProducerStates(maxProducers, offset);
+        copy.transactions = copiedTransactions;
+        for (var state : states.entries()) {
+            var retained = new ProducerEntry(state.producerId, state.epoch);
+            retained.lastAppendMs = state.lastAppendMs;
+            for (var batch : state.batches) {
+                if (batch.lastOffset() < offset) {
+                    retained.batches.addLast(batch);
+                }
+            }
+            retained.markerOffset = state.markerOffset < offset ? state.markerOffset : -1;
+            if (!retained.batches.isEmpty() || retained.markerOffset >= 0) {
+                copy.put(retained);
+            }
+        }
+        return copy;
     }
 
     /// Returns an independent copy.
     public ProducerStates copy() {
-        var copy = snapshotAt(mapEndOffset);
-        copy.transactions = transactions == null ? null : transactions.copy();
-        return copy;
+        return copyBelow(mapEndOffset, transactions == null ? null : transactions.copy());
     }
 
     /// Indicates whether the state is still complete after a truncation.
@@ -375,11 +426,14 @@ public final class ProducerStates {
         }
         mapEndOffset = endOffset;
         var uncertain = false;
-        for (var iterator = states.values().iterator(); iterator.hasNext(); ) {
-            var state = iterator.next();
+        for (var state : states.entries()) {
             if (state.batches.removeIf(batch -> batch.lastOffset() >= endOffset)
                     && state.batches.isEmpty()) {
-                iterator.remove();
+                if (!uncertain) {
+                    // The copies from which the state is rebuilt must not shrink to this one.
+                    detach();
+                }
+                states.remove(state.producerId);
                 uncertain = true;
             }
         }
@@ -417,16 +471,17 @@ public final class ProducerStates {
     /// | 4 | number of aborted transactions after the chunks; for each: |
     /// | 8, 8, 8, 8 | producer ID, first offset, marker offset, lower bound for later first offsets |
     public byte[] encodeSnapshot() {
+        var entries = states.entries();
         var bytes = HEADER_BYTES;
-        for (var state : states.values()) {
+        for (var state : entries) {
             bytes += PRODUCER_BYTES + state.batches.size() * BATCH_BYTES;
         }
         if (transactions != null) {
-            bytes += states.size() * Long.BYTES + transactions.encodedBytes();
+            bytes += entries.size() * Long.BYTES + transactions.encodedBytes();
         }
         var buffer = ByteBuffer.allocate(bytes);
-        buffer.putLong(mapEndOffset).putInt(states.size());
-        states.forEach((producerId, state) -> encode(buffer, producerId, state));
+        buffer.putLong(mapEndOffset).putInt(entries.size());
+        entries.forEach(state -> encode(buffer, state));
         if (transactions != null) {
             transactions.encode(buffer);
         }
@@ -434,8 +489,8 @@ public final class ProducerStates {
         return ChecksummedFrame.encode(SNAPSHOT_KIND, version, buffer.array());
     }
 
-    private void encode(ByteBuffer buffer, long producerId, State state) {
-        buffer.putLong(producerId).putShort(state.epoch).putLong(state.lastAppendMs);
+    private void encode(ByteBuffer buffer, ProducerEntry state) {
+        buffer.putLong(state.producerId).putShort(state.epoch).putLong(state.lastAppendMs);
         if (transactions != null) {
             buffer.putLong(state.markerOffset);
         }
@@ -467,9 +522,9 @@ public final class ProducerStates {
         try {
             var result = new ProducerStates(maxProducers, payload.getLong());
             var count = payload.getInt();
+            var entries = new ArrayList<ProducerEntry>();
             for (var i = 0; i < count; i++) {
-                var producerId = payload.getLong();
-                var state = new State(payload.getShort());
+                var state = new ProducerEntry(payload.getLong(), payload.getShort());
                 state.lastAppendMs = payload.getLong();
                 state.markerOffset = hasTransactions ? payload.getLong() : -1;
                 for (var remaining = payload.get(); remaining > 0; remaining--) {
@@ -479,9 +534,10 @@ public final class ProducerStates {
                         || state.batches.size() > MAX_BATCHES) {
                     return Optional.empty();
                 }
-                result.states.put(producerId, state);
+                entries.add(state);
             }
             result.transactions = hasTransactions ? TransactionStates.decode(payload) : null;
+            entries.forEach(result::put);
             result.evict();
             return payload.hasRemaining() ? Optional.empty() : Optional.of(result);
         } catch (BufferUnderflowException | IllegalArgumentException _) {
@@ -504,27 +560,24 @@ public final class ProducerStates {
             return;
         }
         excess -= transactions == null ? 0 : transactions.openCount();
-        for (var ids = states.keySet().iterator(); excess > 0 && ids.hasNext(); ) {
-            if (openTransaction(ids.next()).isEmpty()) {
-                ids.remove();
-                excess--;
-            }
+        if (excess > 0) {
+            states.removeFromLargestOwners(excess + maxProducers / EVICTION_DIVISOR);
         }
     }
 
-    private Optional<State> unexpiredState(long producerId, long nowMs) {
+    private Optional<ProducerEntry> unexpiredState(long producerId, long nowMs) {
         var state = states.get(producerId);
         return state == null || isExpired(producerId, state, nowMs)
                 ? Optional.empty()
                 : Optional.of(state);
     }
 
-    private boolean isExpired(long producerId, State state, long nowMs) {
+    private boolean isExpired(long producerId, ProducerEntry state, long nowMs) {
         return isIdle(producerId, state, nowMs)
                 && producerId < RecordBatchFormat.FIRST_TRANSACTIONAL_PRODUCER_ID;
     }
 
-    private boolean isIdle(long producerId, State state, long nowMs) {
+    private boolean isIdle(long producerId, ProducerEntry state, long nowMs) {
         return nowMs - state.lastAppendMs >= EXPIRATION_MS && openTransaction(producerId).isEmpty();
     }
 }

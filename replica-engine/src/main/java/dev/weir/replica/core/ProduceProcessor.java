@@ -85,6 +85,13 @@ final class ProduceProcessor {
                     new ProduceOutcome.Overloaded("pending batches per producer"));
             return;
         }
+        if (batch.isSequenced() && !context.log().admitProducer(produce)) {
+            respond(
+                    produce.ticket(),
+                    new ProduceOutcome.Overloaded(
+                            "this client's share of the memory for producers and transactions"));
+            return;
+        }
         var baseOffset = context.ends().assign(batch.recordCount());
         boolean usesLogAppendTime = usesLogAppendTime(produce);
         long appendTimeMs =

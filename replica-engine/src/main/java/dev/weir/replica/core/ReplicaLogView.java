@@ -17,6 +17,12 @@ public interface ReplicaLogView extends ProducerStateView {
     /// Returns the transactions that have no marker, oldest first.
     List<OpenTransaction> openTransactions();
 
+    /// Returns whether the node has memory for the producer state that a sequenced batch would add.
+    /// May evict idle producers to make that so.
+    default boolean admitProducer(ReplicaEvent.Produce produce) {
+        return true;
+    }
+
     /// Returns the first retained offset.
     long logStartOffset();
 

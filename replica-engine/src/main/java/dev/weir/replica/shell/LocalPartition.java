@@ -86,6 +86,7 @@ public final class LocalPartition implements Partition {
     public LocalPartition(PartitionLog log, long highWatermark, PartitionContext services) {
         this.log = log;
         this.services = services;
+        services.ports().producerBudget().ifPresent(log::limitProducers);
         var state =
                 new RecoveredLogState(
                         log.logStartOffset(),

@@ -6,6 +6,7 @@ import dev.weir.log.FlushTicket;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
+import dev.weir.log.producer.ProducerOwner;
 import dev.weir.mailbox.Mailbox;
 import dev.weir.mailbox.MailboxHandler;
 import dev.weir.replica.core.CatchUpPriority;
@@ -63,6 +64,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     private final ArrayDeque<QueuedProduce> written = new ArrayDeque<>(1);
     private @Nullable QueuedProduce currentProduce;
     private @Nullable PushedBatches currentPush;
+    private long pushedHighWatermark;
     private int appendEpoch;
     private boolean draining;
     private boolean closed;
@@ -235,6 +237,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
             }
             case ReplicaEvent.Received(_, ReplicaMessage.Push push) -> {
                 currentPush = push.batches();
+                pushedHighWatermark = push.highWatermark();
                 credit.onPush(push);
             }
             case ReplicaEvent.Received(int follower, ReplicaMessage.Ack ack) ->
@@ -392,6 +395,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
             return;
         }
         log.installRebuiltAbortedIndex();
+        log.evictProducers(wallMs());
         var state = replica.view();
         var committedEnd = Math.min(state.highWatermark(), state.durableEndOffset());
         var expiryMs =
@@ -466,13 +470,15 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
             return;
         }
         var batches = new ArrayList<ByteBuffer>(appends.size());
+        var writers = new ArrayList<ProducerOwner>(appends.size());
         for (var append : appends) {
             batches.add(append.batch());
+            writers.add(append.writer());
         }
         written.addAll(appends);
         appends.clear();
         var base = log.logEndOffset();
-        var outcome = append(() -> log.append(batches, appendEpoch, wallMs()).endOffset());
+        var outcome = append(() -> log.append(batches, writers, appendEpoch, wallMs()).endOffset());
         justAppended =
                 outcome instanceof ReplicaEvent.Appended(long end) && !pushStreams.isEmpty()
                         ? JustAppendedBatches.of(base, end, batches, context.ports().onBytesHeld())
@@ -486,7 +492,12 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     private void writeReplicated(PushedBatches batches) {
         ReplicaEvent outcome;
         try {
-            outcome = append(() -> log.appendReplicated(batches.buffer(), wallMs()).endOffset());
+            outcome =
+                    append(
+                            () ->
+                                    log.appendReplicated(
+                                                    batches.buffer(), pushedHighWatermark, wallMs())
+                                            .endOffset());
         } finally {
             releasePush();
         }

@@ -7,6 +7,7 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.OpenTransaction;
 import dev.weir.log.producer.SequenceCheck;
 import dev.weir.replica.core.LogResetPoint;
+import dev.weir.replica.core.ReplicaEvent;
 import dev.weir.replica.core.ReplicaLogView;
 
 import java.nio.ByteBuffer;
@@ -22,6 +23,15 @@ record PartitionLogView(PartitionLog log) implements ReplicaLogView {
     public SequenceCheck check(
             long producerId, short producerEpoch, int baseSequence, int recordCount, long nowMs) {
         return log.checkSequence(producerId, producerEpoch, baseSequence, recordCount, nowMs);
+    }
+
+    @Override
+    public boolean admitProducer(ReplicaEvent.Produce produce) {
+        return log.admitProducer(
+                ((QueuedProduce) produce.ticket()).writer(),
+                produce.batch().producerId(),
+                !produce.transactionalId().isEmpty(),
+                produce.wallMs());
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import dev.weir.log.producer.ProducerOwner;
 import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.TimestampType;
@@ -28,16 +29,18 @@ final class QueuedProduce implements ProduceTicket {
     // Cleared on release, because the request may wait long for its response and the buffer no
     // longer counts against the memory budget.
     private @Nullable ByteBuffer batch;
+    private final ProducerOwner writer;
     private final ProduceListener listener;
     private boolean released;
     private boolean completed;
 
     QueuedProduce(ProduceParams command, ProduceListener listener) {
-        this(command.batch(), listener);
+        this(command.batch(), command.writer(), listener);
     }
 
-    private QueuedProduce(ByteBuffer batch, ProduceListener listener) {
+    private QueuedProduce(ByteBuffer batch, ProducerOwner writer, ProduceListener listener) {
         this.batch = batch;
+        this.writer = writer;
         this.listener = listener;
     }
 
@@ -47,7 +50,11 @@ final class QueuedProduce implements ProduceTicket {
         var batch =
                 EndMarker.encode(
                         producer.producerId(), producer.epoch(), marker.isCommitted(), wallMs);
-        return new QueuedProduce(batch, _ -> {});
+        return new QueuedProduce(batch, ProducerOwner.UNKNOWN, _ -> {});
+    }
+
+    ProducerOwner writer() {
+        return writer;
     }
 
     ByteBuffer batch() {

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log;
+
+import dev.weir.log.producer.ProducerOwner;
+import dev.weir.log.producer.ProducerStateBudget;
+import dev.weir.log.producer.ProducerStates;
+import dev.weir.record.RecordBatch;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.List;
+import java.util.function.LongPredicate;
+
+/// Charges one log's producer state to the node's [ProducerStateBudget], and shrinks the log's
+/// copies of that state after evictions. Does nothing until it has a budget.
+///
+/// Not thread-safe: used only by the log's writer.
+final class ProducerStateAccounting {
+
+    /// What is known about the origin of the batches of one append.
+    ///
+    /// @param writers the client that sent each buffer; empty if they are not known
+    /// @param committedEndOffset batches below this offset were committed before this replica got
+    ///   them, so they may be old
+    record Origin(List<ProducerOwner> writers, long committedEndOffset) {}
+
+    private final LogStartState start;
+    private final RecentProducerStates recent;
+    private @Nullable ProducerStateBudget budget;
+
+    ProducerStateAccounting(LogStartState start, RecentProducerStates recent) {
+        this.start = start;
+        this.recent = recent;
+    }
+
+    /// Charges the recovered state.
+    void begin(ProducerStateBudget nodeBudget, ProducerStates recovered) {
+        budget = nodeBudget;
+        start.retainProducers(recovered::contains);
+        attach(recovered);
+    }
+
+    /// Charges a state that has replaced the previous one, which must be detached.
+    void attach(ProducerStates states) {
+        if (budget != null) {
+            states.attach(budget, this::shrinkCopies);
+            budget.evictExcess();
+        }
+    }
+
+    /// Runs on any thread.
+    private void shrinkCopies(LongPredicate isRetained) {
+        recent.truncateTo(0);
+        start.retainProducers(isRetained);
+    }
+
+    /// See [ProducerStates#admit].
+    boolean admit(
+            ProducerStates states,
+            ProducerOwner writer,
+            long producerId,
+            boolean isTransactional,
+            long nowMs) {
+        return budget == null || states.admit(budget, writer, producerId, isTransactional, nowMs);
+    }
+
+    /// Charges the producer of a batch that has been applied.
+    ///
+    /// @param index the position of the batch's buffer in the append
+    void onBatch(ProducerStates states, RecordBatch batch, Origin origin, int index, long nowMs) {
+        if (budget != null && batch.hasProducerId()) {
+            states.charge(
+                    batch.producerId(),
+                    origin.writers().isEmpty()
+                            ? ProducerOwner.UNKNOWN
+                            : origin.writers().get(index),
+                    batch.baseOffset() < origin.committedEndOffset()
+                            ? Math.min(nowMs, batch.maxTimestampMs())
+                            : nowMs);
+        }
+    }
+
+    /// Evicts the producers that the budget has no space for, in any log of the node.
+    void evict(long nowMs) {
+        if (budget != null) {
+            budget.evictIdle(nowMs);
+            budget.evictExcess();
+        }
+    }
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.producer;
+
+import dev.weir.common.ResourceOwner;
+import dev.weir.record.RecordBatchFormat;
+
+import java.util.zip.CRC32C;
+
+/// The owner of producer ids, with the *owner tag* that those ids contain.
+///
+/// The tag is a 17-bit hash of the owner. Followers and recovery see only a batch's bytes, and find
+/// its owner in the producer id. The layouts below are stored in logs and must not change.
+///
+/// | Value | Layout |
+/// |---|---|
+/// | Idempotent id | `2^51 + tag * 2^34 + n mod 2^34` |
+/// | Transactional id | The id without a tag, `+ 2^45 + tag * 2^28`, while `n < 2^28` |
+/// | Tag of a user | From 2 to `2^16 - 1` |
+/// | Tag of a client without credentials | `2^16`, 11 bits for the address, 5 for the client id |
+///
+/// Other ids, such as those of earlier versions, have no tag. Immutable.
+public final class ProducerOwner {
+
+    /// The tag of an id that contains none.
+    static final int NO_TAG = 0;
+
+    private static final int SYSTEM_TAG = 1;
+    private static final int FIRST_USER_TAG = 2;
+    private static final int FIRST_ADDRESS_TAG = 1 << 16;
+    private static final int TAG_MASK = (1 << 17) - 1;
+    private static final int CLIENT_ID_BITS = 5;
+
+    private static final long FIRST_TRANSACTIONAL_ID =
+            RecordBatchFormat.FIRST_TRANSACTIONAL_PRODUCER_ID;
+    private static final long IDEMPOTENT_FLAG = 1L << 51;
+    private static final int IDEMPOTENT_SHIFT = 34;
+    private static final long TRANSACTIONAL_FLAG = 1L << 45;
+    private static final int TRANSACTIONAL_SHIFT = 28;
+
+    /// The writer of a batch whose client is not known. Its ids have no tag.
+    public static final ProducerOwner UNKNOWN = new ProducerOwner(ResourceOwner.UNKNOWN);
+
+    private final ResourceOwner owner;
+    private final int tag;
+
+    public ProducerOwner(ResourceOwner owner) {
+        this.owner = owner;
+        this.tag =
+                switch (owner.kind()) {
+                    case UNKNOWN -> NO_TAG;
+                    case SYSTEM -> SYSTEM_TAG;
+                    case USER ->
+                            FIRST_USER_TAG + hash(owner.name(), FIRST_ADDRESS_TAG - FIRST_USER_TAG);
+                    case ADDRESS ->
+                            FIRST_ADDRESS_TAG
+                                    + (hash(owner.name(), FIRST_ADDRESS_TAG >> CLIENT_ID_BITS)
+                                            << CLIENT_ID_BITS)
+                                    + hash(owner.clientId(), 1 << CLIENT_ID_BITS);
+                };
+    }
+
+    private static int hash(String text, int bound) {
+        var crc = new CRC32C();
+        for (int i = 0; i < text.length(); i++) {
+            crc.update(text.charAt(i) >> Byte.SIZE);
+            crc.update(text.charAt(i));
+        }
+        // A CRC is linear, so similar names would collide in groups without the multiplication.
+        return (int) (((crc.getValue() * 0x9E3779B97F4A7C15L) >>> Integer.SIZE) % bound);
+    }
+
+    /// Returns the id of an idempotent producer of this owner.
+    ///
+    /// @param number a number that the controller has assigned to no other producer
+    public long idempotentId(long number) {
+        if (tag == NO_TAG) {
+            return number;
+        }
+        long lowBits = number & ((1L << IDEMPOTENT_SHIFT) - 1);
+        return IDEMPOTENT_FLAG + ((long) tag << IDEMPOTENT_SHIFT) + lowBits;
+    }
+
+    /// Returns the producer id of a transactional id of this owner. It has no tag if the
+    /// coordinator has assigned so many ids that the tag would not fit.
+    ///
+    /// @param untaggedId the next id of the coordinator's partition
+    public long transactionalId(long untaggedId) {
+        long number = untaggedId & (2 * TRANSACTIONAL_FLAG - 1);
+        return tag == NO_TAG || number >= (1L << TRANSACTIONAL_SHIFT)
+                ? untaggedId
+                : untaggedId + TRANSACTIONAL_FLAG + ((long) tag << TRANSACTIONAL_SHIFT);
+    }
+
+    /// Returns whether the id has this owner's tag.
+    public boolean owns(long producerId) {
+        return tagOf(producerId) == tag;
+    }
+
+    /// Returns whether this owner may use a producer id in a batch that is not transactional.
+    ///
+    /// Nobody may use the id of another user, which could fence that producer, make its
+    /// next batch a duplicate, or be charged to it. A client without credentials keeps its id when
+    /// its address changes.
+    public boolean mayWriteWith(long producerId) {
+        int idTag = tagOf(producerId);
+        return idTag == NO_TAG
+                || idTag == tag
+                || tag == SYSTEM_TAG
+                || (idTag >= FIRST_ADDRESS_TAG && tag >= FIRST_ADDRESS_TAG);
+    }
+
+    ResourceOwner owner() {
+        return owner;
+    }
+
+    int tag() {
+        return tag;
+    }
+
+    /// Returns the tag in a producer id, or [#NO_TAG].
+    static int tagOf(long producerId) {
+        if (producerId < IDEMPOTENT_FLAG || producerId >= 2 * FIRST_TRANSACTIONAL_ID) {
+            return NO_TAG;
+        }
+        if (producerId < FIRST_TRANSACTIONAL_ID) {
+            return (int) (producerId >> IDEMPOTENT_SHIFT) & TAG_MASK;
+        }
+        return (producerId & TRANSACTIONAL_FLAG) == 0
+                ? NO_TAG
+                : (int) (producerId >> TRANSACTIONAL_SHIFT) & TAG_MASK;
+    }
+
+    /// Returns the part of a tag that identifies the user or the address.
+    static int withoutClientId(int tag) {
+        return tag < FIRST_ADDRESS_TAG ? tag : (tag >> CLIENT_ID_BITS) << CLIENT_ID_BITS;
+    }
+
+    /// Returns an owner that stands for a tag, with names such as `#4711`.
+    static ResourceOwner placeholder(int tag) {
+        if (tag >= FIRST_ADDRESS_TAG) {
+            return ResourceOwner.address("#" + withoutClientId(tag), "#" + tag);
+        }
+        return switch (tag) {
+            case NO_TAG -> ResourceOwner.UNKNOWN;
+            case SYSTEM_TAG -> ResourceOwner.SYSTEM;
+            default -> ResourceOwner.user("#" + tag);
+        };
+    }
+
+    /// Returns the tag of a [#placeholder] for a user, an address or a client id.
+    static int tagOfPlaceholder(ResourceOwner placeholder) {
+        var text = placeholder.clientId().isEmpty() ? placeholder.name() : placeholder.clientId();
+        return Integer.parseInt(text.substring(1));
+    }
+}
