@@ -9,6 +9,7 @@ import dev.weir.client.core.ProducerBatch;
 import dev.weir.client.core.ProducerCore;
 import dev.weir.client.core.ProducerEffect;
 import dev.weir.client.core.ProducerIdAndEpoch;
+import dev.weir.log.producer.ProducerOwner;
 import dev.weir.record.Compression;
 
 import org.jspecify.annotations.Nullable;
@@ -242,10 +243,13 @@ final class SimProducer {
                 broker -> {
                     if (last == null) {
                         broker.producerIds()
-                                .allocate(response -> onProducerIdResponse(node, response, done));
+                                .allocate(
+                                        ProducerOwner.UNKNOWN,
+                                        response -> onProducerIdResponse(node, response, done));
                     } else {
                         broker.producerIds()
                                 .nextEpoch(
+                                        ProducerOwner.UNKNOWN,
                                         last.producerId(),
                                         last.producerEpoch(),
                                         response -> onProducerIdResponse(node, response, done));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metadata;
 
+import dev.weir.log.producer.ProducerOwner;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
@@ -17,8 +18,8 @@ import java.util.function.Consumer;
 /// Allocates producer ids from blocks that the controller reserves for this process, and bumps the
 /// epochs of the ids that this process allocated.
 ///
-/// The unused ids of a block are lost when the process ends, which is harmless because there are
-/// 2^63 ids.
+/// An id consists of a number from the block and the [tag of its owner][ProducerOwner]. The unused
+/// numbers of a block are lost when the process ends, which is harmless.
 ///
 /// Thread-safe. Callbacks run on the caller's or the controller's thread and must not block.
 public final class ProducerIdAllocator {
@@ -37,12 +38,14 @@ public final class ProducerIdAllocator {
     private final int nodeId;
     private final UUID incarnation;
     private final Duration timeout;
-    private final ArrayDeque<Consumer<Result>> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Waiter> waiting = new ArrayDeque<>();
     private final Map<Long, Integer> lastEpochs = new EpochCache();
     private long next;
     private long end;
     private boolean isRequestInFlight;
     private volatile int timeoutDoublings;
+
+    private record Waiter(ProducerOwner owner, Consumer<Result> callback) {}
 
     /// The result of an allocation.
     public sealed interface Result {
@@ -71,16 +74,16 @@ public final class ProducerIdAllocator {
     }
 
     /// Allocates a new producer id with epoch 0.
-    public void allocate(Consumer<Result> callback) {
+    public void allocate(ProducerOwner owner, Consumer<Result> callback) {
         Result result;
         boolean shouldRequest = false;
         synchronized (this) {
             if (next < end) {
-                result = takeNextId();
+                result = takeNextId(owner);
             } else if (waiting.size() >= MAX_WAITERS) {
                 result = new Result.Busy();
             } else {
-                waiting.add(callback);
+                waiting.add(new Waiter(owner, callback));
                 result = null;
                 shouldRequest = !isRequestInFlight;
                 isRequestInFlight = true;
@@ -94,14 +97,15 @@ public final class ProducerIdAllocator {
     }
 
     /// Bumps the epoch of a producer id. Only the process that issued the last epoch may issue the
-    /// next, so this allocates a new id with epoch 0 if the id was not allocated here, has been
-    /// evicted, or has exhausted its epochs.
+    /// next, so this allocates a new id with epoch 0 if the id was not allocated here, belongs to
+    /// another owner, has been evicted, or has exhausted its epochs.
     ///
     /// @param lastEpoch the producer's current epoch
-    public void nextEpoch(long producerId, int lastEpoch, Consumer<Result> callback) {
+    public void nextEpoch(
+            ProducerOwner owner, long producerId, int lastEpoch, Consumer<Result> callback) {
         Result result = null;
         synchronized (this) {
-            var known = lastEpochs.get(producerId);
+            var known = owner.owns(producerId) ? lastEpochs.get(producerId) : null;
             if (known != null && known != lastEpoch) {
                 result = new Result.Fenced(known);
             } else if (known != null && known < Short.MAX_VALUE) {
@@ -110,7 +114,7 @@ public final class ProducerIdAllocator {
             }
         }
         if (result == null) {
-            allocate(callback);
+            allocate(owner, callback);
         } else {
             callback.accept(result);
         }
@@ -140,9 +144,9 @@ public final class ProducerIdAllocator {
                             ? Math.min(MAX_TIMEOUT_DOUBLINGS, timeoutDoublings + 1)
                             : 0;
             while (!waiting.isEmpty() && (!hasBlock || next < end)) {
-                var callback = waiting.remove();
-                var result = hasBlock ? takeNextId() : new Result.Failed(outcome);
-                completions.add(() -> callback.accept(result));
+                var waiter = waiting.remove();
+                var result = hasBlock ? takeNextId(waiter.owner()) : new Result.Failed(outcome);
+                completions.add(() -> waiter.callback().accept(result));
             }
             needsAnotherBlock = !waiting.isEmpty();
             isRequestInFlight = needsAnotherBlock;
@@ -153,8 +157,8 @@ public final class ProducerIdAllocator {
         completions.forEach(Runnable::run);
     }
 
-    private Result takeNextId() {
-        long id = next++;
+    private Result takeNextId(ProducerOwner owner) {
+        long id = owner.idempotentId(next++);
         lastEpochs.put(id, 0);
         return new Result.Allocated(id, 0);
     }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.produce;
 
+import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.InternalErrors;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.routing.RequestPartitionResolver;
@@ -10,6 +12,9 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.producer.ProducerOwner;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
 
 import org.jspecify.annotations.Nullable;
@@ -27,6 +32,7 @@ public final class ProduceSession implements AutoCloseable {
     private final RequestPartitionResolver resolver;
     private final RequestMeters meters;
     private final RequestContext caller;
+    private final ProducerOwner writer;
     private final @Nullable ProduceForwarder forwarder;
 
     /// @param forwarder null to reject batches for partitions that this node does not lead
@@ -38,6 +44,7 @@ public final class ProduceSession implements AutoCloseable {
         this.resolver = resolver;
         this.meters = meters;
         this.caller = caller;
+        this.writer = new ProducerOwner(caller.owner());
         this.forwarder = forwarder;
     }
 
@@ -103,13 +110,15 @@ public final class ProduceSession implements AutoCloseable {
                 resolver.requireTransactionalId(options.transactionalId, caller);
             }
             id = topic.partition(partition);
+            requireOwnProducerId(batch);
         } catch (ApiException e) {
             listener.onBytesReleased();
             listener.onRejected(e.error());
             return;
         }
         var forward = forwarder(options);
-        var submitted = new SubmittedBatch(topic.name(), id, options, listener, meters, forward);
+        var submitted =
+                new SubmittedBatch(topic.name(), id, options, writer, listener, meters, forward);
         try {
             if (forward == null) {
                 var replica = resolver.replica(id, options.leaderEpoch);
@@ -129,6 +138,24 @@ public final class ProduceSession implements AutoCloseable {
             submitted.reject(e.error());
         } catch (RuntimeException | Error e) {
             submitted.reject(InternalErrors.logAndConvert("the produce request", e));
+        }
+    }
+
+    /// The coordinator decides who may write a transactional batch.
+    private void requireOwnProducerId(ByteBuffer batch) {
+        if (batch.limit() < RecordBatchFormat.HEADER_BYTES) {
+            return;
+        }
+        var header = RecordBatch.peek(batch, 0);
+        long producerId = header.producerId();
+        if (!header.isTransactional() && !writer.mayWriteWith(producerId)) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.ACL_DENIED,
+                            "cannot write with producer id "
+                                    + producerId
+                                    + ", which was assigned to another user; create a new"
+                                    + " producer"));
         }
     }
 

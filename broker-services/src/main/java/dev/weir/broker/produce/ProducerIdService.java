@@ -9,6 +9,7 @@ import dev.weir.broker.metadata.ProducerIdAllocator;
 import dev.weir.broker.metadata.ProducerIdAllocator.Result;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.log.producer.ProducerOwner;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.concurrent.CompletableFuture;
@@ -35,13 +36,15 @@ public final class ProducerIdService {
 
     /// Allocates a new producer id with epoch 0.
     public CompletableFuture<Result.Allocated> allocate(RequestContext caller) {
-        return execute(caller, ids::allocate);
+        var owner = new ProducerOwner(caller.owner());
+        return execute(caller, callback -> ids.allocate(owner, callback));
     }
 
     /// Bumps a producer's epoch; see [ProducerIdAllocator#nextEpoch].
     public CompletableFuture<Result.Allocated> nextEpoch(
             RequestContext caller, long producerId, int lastEpoch) {
-        return execute(caller, callback -> ids.nextEpoch(producerId, lastEpoch, callback));
+        var owner = new ProducerOwner(caller.owner());
+        return execute(caller, callback -> ids.nextEpoch(owner, producerId, lastEpoch, callback));
     }
 
     private CompletableFuture<Result.Allocated> execute(

@@ -5,6 +5,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.producer.ProducerOwner;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
@@ -27,6 +28,7 @@ final class SubmittedBatch implements ProduceListener {
     final String topic;
     final TopicIdPartition partition;
     final ProduceSession.Options options;
+    private final ProducerOwner writer;
     private final ProduceBatchListener listener;
     private final RequestMeters meters;
     private final @Nullable ProduceForwarder forwarder;
@@ -43,12 +45,14 @@ final class SubmittedBatch implements ProduceListener {
             String topic,
             TopicIdPartition partition,
             ProduceSession.Options options,
+            ProducerOwner writer,
             ProduceBatchListener listener,
             RequestMeters meters,
             @Nullable ProduceForwarder forwarder) {
         this.topic = topic;
         this.partition = partition;
         this.options = options;
+        this.writer = writer;
         this.listener = listener;
         this.meters = meters;
         this.forwarder = forwarder;
@@ -72,7 +76,8 @@ final class SubmittedBatch implements ProduceListener {
                 epoch,
                 options.deadlineMs(),
                 options.keepsOffsets(),
-                options.transactionalId());
+                options.transactionalId(),
+                writer);
     }
 
     @Override

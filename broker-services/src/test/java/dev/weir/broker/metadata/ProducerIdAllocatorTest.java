@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metadata;
 
+import static dev.weir.log.producer.ProducerOwner.UNKNOWN;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.metadata.ProducerIdAllocator.Result;
+import dev.weir.common.ResourceOwner;
+import dev.weir.log.producer.ProducerOwner;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
@@ -34,7 +38,7 @@ class ProducerIdAllocatorTest {
     @Test
     void requestsOneBlockForAllWaitersAndNextWhenExhausted() {
         for (int i = 0; i < 3; i++) {
-            ids.allocate(results::add);
+            ids.allocate(UNKNOWN, results::add);
         }
         assertThat(requests).hasSize(1);
 
@@ -44,43 +48,43 @@ class ProducerIdAllocatorTest {
         assertThat(requests).hasSize(1);
         requests.remove().complete(block(5_000, 2));
         assertThat(results).last().isEqualTo(allocated(5_000, 0));
-        ids.allocate(results::add);
+        ids.allocate(UNKNOWN, results::add);
         assertThat(results).last().isEqualTo(allocated(5_001, 0));
     }
 
     @Test
     void failsAllWaitersWithoutController() {
-        ids.allocate(results::add);
-        ids.allocate(results::add);
+        ids.allocate(UNKNOWN, results::add);
+        ids.allocate(UNKNOWN, results::add);
 
         requests.remove().complete(new CommandOutcome.NotController(OptionalInt.empty()));
 
         assertThat(results).hasSize(2).hasOnlyElementsOfType(Result.Failed.class);
-        ids.allocate(results::add);
+        ids.allocate(UNKNOWN, results::add);
         assertThat(requests).hasSize(1);
     }
 
     @Test
     void timeoutDoublesWhileTheControllerIsTooSlow() {
         for (int i = 0; i < 5; i++) {
-            ids.allocate(results::add);
+            ids.allocate(UNKNOWN, results::add);
             requests.remove().complete(new CommandOutcome.Unknown("no response"));
         }
-        ids.allocate(results::add);
+        ids.allocate(UNKNOWN, results::add);
         requests.remove().complete(block(7, 1));
-        ids.allocate(results::add);
+        ids.allocate(UNKNOWN, results::add);
 
         assertThat(timeouts).map(Duration::toSeconds).containsExactly(1L, 2L, 4L, 8L, 8L, 8L, 1L);
     }
 
     @Test
     void bumpsEpochOnlyForHolderOfLatestEpoch() {
-        ids.allocate(results::add);
+        ids.allocate(UNKNOWN, results::add);
         requests.remove().complete(block(7, 10));
 
-        ids.nextEpoch(7, 0, results::add);
-        ids.nextEpoch(7, 0, results::add);
-        ids.nextEpoch(7, 1, results::add);
+        ids.nextEpoch(UNKNOWN, 7, 0, results::add);
+        ids.nextEpoch(UNKNOWN, 7, 0, results::add);
+        ids.nextEpoch(UNKNOWN, 7, 1, results::add);
 
         assertThat(results)
                 .containsExactly(
@@ -89,10 +93,30 @@ class ProducerIdAllocatorTest {
 
     @Test
     void allocatesNewIdForUnknownProducer() {
-        ids.nextEpoch(99, 3, results::add);
+        ids.nextEpoch(UNKNOWN, 99, 3, results::add);
         requests.remove().complete(block(7, 10));
 
         assertThat(results).containsExactly(allocated(7, 0));
+    }
+
+    @Test
+    void givesAnotherUserANewIdInsteadOfTheNextEpoch() {
+        var alice = new ProducerOwner(ResourceOwner.user("alice"));
+        var bob = new ProducerOwner(ResourceOwner.user("bob"));
+        ids.allocate(alice, results::add);
+        requests.remove().complete(block(7, 10));
+        long id = alice.idempotentId(7);
+
+        ids.nextEpoch(bob, id, 0, results::add);
+        ids.nextEpoch(bob, id, 5, results::add);
+        ids.nextEpoch(alice, id, 0, results::add);
+
+        assertThat(results)
+                .containsExactly(
+                        allocated(id, 0),
+                        allocated(bob.idempotentId(8), 0),
+                        allocated(bob.idempotentId(9), 0),
+                        allocated(id, 1));
     }
 
     private static Result allocated(long id, int epoch) {

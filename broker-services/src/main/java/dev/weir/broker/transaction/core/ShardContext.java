@@ -3,6 +3,8 @@ package dev.weir.broker.transaction.core;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.common.ResourceOwner;
+import dev.weir.log.producer.ProducerOwner;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
@@ -32,6 +34,7 @@ final class ShardContext {
 
     private final int shard;
     private final TransactionSettings settings;
+    private final ShardMemory memory;
     private final SequencedMap<TransactionRecord.Key, TransactionRecord> records =
             new LinkedHashMap<>();
     private List<TransactionEffect> effects = new ArrayList<>();
@@ -39,11 +42,11 @@ final class ShardContext {
     private ClusterImage image = ClusterImage.EMPTY;
     private CoordinatorTimestamp time = new CoordinatorTimestamp(0, 0);
     private long producerIdCount;
-    private long usedBytes;
 
     ShardContext(int shard, TransactionSettings settings) {
         this.shard = shard;
         this.settings = settings;
+        this.memory = new ShardMemory(settings.maxShardBytes());
     }
 
     TransactionSettings settings() {
@@ -70,21 +73,19 @@ final class ShardContext {
         producerIdCount = record.count();
     }
 
-    long newProducerId() {
-        long producerId = TransactionalProducerIds.of(shard, producerIdCount++);
+    /// @param owner the owner to which partitions charge the producer's state
+    long newProducerId(ResourceOwner owner) {
+        long producerId =
+                new ProducerOwner(owner)
+                        .transactionalId(TransactionalProducerIds.of(shard, producerIdCount++));
         // First, so that no prefix of the records contains an id that could be assigned again.
         var record = new TransactionRecord.ProducerIdCount(producerIdCount);
         records.putFirst(record.key(), record);
         return producerId;
     }
 
-    long usedBytes() {
-        return usedBytes;
-    }
-
-    /// @param bytes negative to release
-    void addUsedBytes(long bytes) {
-        usedBytes += bytes;
+    ShardMemory memory() {
+        return memory;
     }
 
     /// Queues a record. Only the last one for each key is written.

@@ -3,6 +3,7 @@ package dev.weir.broker.transaction.core;
 
 import dev.weir.broker.transaction.core.TransactionState.LastEnd;
 import dev.weir.broker.transaction.core.TransactionState.Phase;
+import dev.weir.common.ResourceOwner;
 import dev.weir.replica.core.OutcomeRun;
 import dev.weir.replica.core.ParticipantRegistration;
 import dev.weir.replica.core.ProducerIdentity;
@@ -71,14 +72,15 @@ final class TransactionalIdCoordinator {
 
     /// Creates a transactional id and responds to its first request.
     static TransactionalIdCoordinator create(TransactionEvent.Init init, ShardContext context) {
-        var identity = new ProducerIdentity(context.newProducerId(), (short) 0);
+        var identity = new ProducerIdentity(context.newProducerId(init.resourceOwner()), (short) 0);
         var instance =
                 new ProducerInstance(
                         identity,
                         init.timeoutMs(),
                         init.owner(),
                         init.client(),
-                        context.time().wallMs());
+                        context.time().wallMs(),
+                        init.resourceOwner());
         var state = TransactionState.initial(init.transactionalId(), instance);
         var created =
                 new TransactionalIdCoordinator(
@@ -115,9 +117,19 @@ final class TransactionalIdCoordinator {
         return new TransactionSnapshot(state, openSinceMs, all, unacknowledged);
     }
 
-    long sizeBytes() {
+    ResourceOwner resourceOwner() {
+        return state.instance().resourceOwner();
+    }
+
+    /// Returns the size of an id without outcomes and participants.
+    static long baseBytes(String transactionalId, String client, ResourceOwner owner) {
         return BASE_BYTES
-                + 2L * (state.transactionalId().length() + state.instance().client().length())
+                + 2L * (transactionalId.length() + client.length())
+                + 2L * (owner.name().length() + owner.clientId().length());
+    }
+
+    long sizeBytes() {
+        return baseBytes(state.transactionalId(), state.instance().client(), resourceOwner())
                 + (long) OUTCOME_RUN_BYTES * state.outcomes().size()
                 + participants.sizeBytes();
     }
@@ -168,7 +180,9 @@ final class TransactionalIdCoordinator {
                             init.timeoutMs(),
                             init.owner(),
                             init.client(),
-                            previous == null ? context.time().wallMs() : before.startedMs());
+                            previous == null ? context.time().wallMs() : before.startedMs(),
+                            context.memory()
+                                    .nextOwner(resourceOwner(), init.resourceOwner(), sizeBytes()));
             saveDecision(
                     next.withInstance(instance)
                             .withPhase(Phase.UNUSED)
@@ -209,9 +223,12 @@ final class TransactionalIdCoordinator {
                         .filter(each -> !participants.contains(each))
                         .distinct()
                         .toList();
-        if (!participants.hasCapacityFor(added.size())) {
+        if (!participants.hasCapacityFor(added.size(), resourceOwner())) {
             context.respond(
-                    add.callId(), new TransactionResult.Overloaded("transaction participants"));
+                    add.callId(),
+                    participants.exceedsMaxCount(added.size())
+                            ? new TransactionResult.Overloaded("transaction participants")
+                            : context.memory().refusal(resourceOwner()));
             return;
         }
         connection = add.connection();
@@ -333,7 +350,7 @@ final class TransactionalIdCoordinator {
             abort(DecisionCause.TIMED_OUT);
         } else if (query.isOpen()
                 || participants.contains(partition)
-                || participants.hasCapacityFor(1)) {
+                || participants.hasCapacityFor(1, resourceOwner())) {
             grant(query);
         } else {
             context.deny(query, TransactionRejection.OVERLOADED, false);
@@ -465,7 +482,8 @@ final class TransactionalIdCoordinator {
                             instance.timeoutMs(),
                             Optional.empty(),
                             instance.client(),
-                            instance.startedMs());
+                            instance.startedMs(),
+                            instance.resourceOwner());
             saveDecision(
                     decide(false, nextIdentity(), DecisionCause.DISCONNECTED)
                             .withInstance(orphaned));
@@ -474,12 +492,12 @@ final class TransactionalIdCoordinator {
 
     /// Deletes the id if it has expired. Its participants must first discard their grants.
     ///
+    /// @param isEarly whether the id expires early to free memory
     /// @return whether the id was deleted
-    boolean deleteIfExpired() {
+    boolean deleteIfExpired(boolean isEarly) {
         long expirationMs =
                 Math.max(
-                        context.settings()
-                                .expirationMsOf(state.transactionalId(), context.usedBytes()),
+                        context.settings().expirationMsOf(state.transactionalId(), isEarly),
                         state.instance().timeoutMs());
         boolean isInUse =
                 openSinceMs.isPresent()
@@ -517,7 +535,7 @@ final class TransactionalIdCoordinator {
         var identity = state.identity();
         return identity.epoch() < context.settings().maxEpoch()
                 ? new ProducerIdentity(identity.producerId(), (short) (identity.epoch() + 1))
-                : new ProducerIdentity(context.newProducerId(), (short) 1);
+                : new ProducerIdentity(context.newProducerId(resourceOwner()), (short) 1);
     }
 
     /// Returns the state with the decision, which the caller completes and passes to
