@@ -58,7 +58,8 @@ class GroupMemoryIT {
             for (var created : threads.invokeAll(Collections.nCopies(CONNECTIONS, client))) {
                 groups += created.get();
             }
-            assertThat(groups).isBetween(15_000, 20_000);
+            // Two thirds of an eighth of the heap, of which the JVM reports 227 to 256 MiB.
+            assertThat(groups).isBetween(14_000, 16_500);
 
             cluster.node(1).terminate();
             cluster.restart(1);
@@ -66,6 +67,8 @@ class GroupMemoryIT {
             admin.alterConsumerGroupOffsets(FIRST_GROUP, offsets).all().get();
             assertThat(admin.listGroups().all().get().size()).isEqualTo(groups);
             assertThat(createGroupsUntilRejected(cluster.node(1))).isZero();
+            // Only the client that holds the memory is rejected.
+            admin.alterConsumerGroupOffsets("shipping", offsets).all().get();
         }
     }
 

@@ -131,6 +131,8 @@ final class GroupInvariantChecker {
             case GroupStateRecord.GroupEmptied(_, long sinceMs) ->
                     committedGroup.emptySinceMs = sinceMs;
             case GroupStateRecord.GroupRemoved _ -> committedGroup.emptySinceMs = 0;
+            case GroupStateRecord.Owned _ ->
+                    throw new IllegalStateException("simulated clients have no owner: " + record);
         }
         if (isLast) {
             groups.forEach(this::checkSingleOwner);

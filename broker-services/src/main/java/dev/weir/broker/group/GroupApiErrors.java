@@ -109,13 +109,7 @@ public final class GroupApiErrors {
                     ApiError.of(
                             ErrorReason.GROUP_FULL,
                             name + " has reached the maximum number of members");
-            case COORDINATOR_FULL ->
-                    ApiError.of(
-                            ErrorReason.GROUP_FULL,
-                            "the coordinator of "
-                                    + name
-                                    + " has no memory for more groups, members or offsets; delete"
-                                    + " unused groups, or increase WEIR_HEAP");
+            case COORDINATOR_FULL -> outOfMemory(group, "see 'weir cluster health'");
             case GROUP_NOT_EMPTY ->
                     ApiError.of(
                             ErrorReason.GROUP_NOT_EMPTY,
@@ -132,6 +126,19 @@ public final class GroupApiErrors {
                                     + " has members that use Kafka's classic group protocol; stop"
                                     + " them first, or choose another group");
         };
+    }
+
+    /// Returns the error for a caller that has used up its share of the memory for groups.
+    ///
+    /// @param usage describes the limit and how much of it the caller holds
+    static ApiError outOfMemory(String group, String usage) {
+        return ApiError.of(
+                ErrorReason.GROUP_FULL,
+                "the coordinator of group "
+                        + MessageSanitizer.quote(group)
+                        + " has no memory for more groups, members or offsets of this client ("
+                        + usage
+                        + "); delete unused groups, or increase WEIR_HEAP");
     }
 
     /// Checks that a commit names a transactional id .

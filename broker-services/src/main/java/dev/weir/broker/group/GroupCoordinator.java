@@ -5,16 +5,20 @@ import dev.weir.broker.coordinator.CoordinatorListener;
 import dev.weir.broker.coordinator.CoordinatorRuntime;
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.coordinator.NodeCoordinatorEnvironment;
+import dev.weir.broker.error.ApiError;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.group.core.GroupCoordinatorShard;
 import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
 import dev.weir.broker.group.core.GroupEffect;
+import dev.weir.broker.group.core.GroupError;
 import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.GroupStateRecord;
 import dev.weir.broker.group.wire.GroupStateRecordCodec;
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.common.ResourceOwner;
+import dev.weir.common.ResourceUsage;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
@@ -46,10 +50,14 @@ public final class GroupCoordinator implements AutoCloseable {
     /// The interval between scans for expired offsets.
     private static final long EXPIRY_CHECK_INTERVAL_MS = 10 * 60 * 1000L;
 
+    private static final long USAGE_INTERVAL_MS = 2_000;
+
     private final NodeCoordinatorEnvironment environment;
     private final CoordinatorRuntime<GroupCoordinatorShard, Input, GroupEffect, GroupStateRecord>
             runtime;
     private final ImageSubscription subscription;
+    private final GroupMemoryBudget memory;
+    private volatile ResourceUsage usage;
 
     /// Creates the coordinator and subscribes to metadata changes.
     ///
@@ -66,6 +74,8 @@ public final class GroupCoordinator implements AutoCloseable {
             GroupMemoryBudget memory,
             BooleanSupplier mayExpire,
             TransactionChannel transactions) {
+        this.memory = memory;
+        usage = memory.usage();
         environment = new NodeCoordinatorEnvironment("groups", metadata, partitions, mayExpire);
         var definition =
                 new CoordinatorRuntime.Definition<>(
@@ -78,6 +88,27 @@ public final class GroupCoordinator implements AutoCloseable {
                         EXPIRY_CHECK_INTERVAL_MS);
         runtime = new CoordinatorRuntime<>(nodeId, definition, environment);
         subscription = metadata.subscribe(runtime);
+        environment.schedule(USAGE_INTERVAL_MS, this::sampleUsage);
+    }
+
+    private void sampleUsage() {
+        environment.schedule(USAGE_INTERVAL_MS, this::sampleUsage);
+        usage = memory.usage();
+    }
+
+    /// Returns the memory of this node's groups and its largest owners, as of the last few seconds.
+    public ResourceUsage usage() {
+        return usage;
+    }
+
+    /// Returns the API error for a rejection. Only a listener may call this, because it reads the
+    /// state of the coordinator thread.
+    ///
+    /// @param owner the owner of the rejected request
+    ApiError toApiError(GroupError rejection, String group, ResourceOwner owner) {
+        return rejection == GroupError.COORDINATOR_FULL
+                ? GroupApiErrors.outOfMemory(group, memory.describe(owner))
+                : GroupApiErrors.of(rejection, group);
     }
 
     /// Returns a new, unique id for a stream or call.
@@ -87,31 +118,34 @@ public final class GroupCoordinator implements AutoCloseable {
 
     /// Submits an event for a group to the coordinator thread.
     ///
+    /// @param owner pays for the memory that the event adds to the group
     /// @param event an event that carries `callId`
     /// @param listener receives the effects of this event and of later events with the same call
     ///   id, or is notified that this node is not the coordinator
     public void submit(
             String group,
+            ResourceOwner owner,
             long callId,
             GroupEvent event,
             CoordinatorListener<GroupEffect> listener) {
         runtime.submit(
                 topic -> CoordinatorTopic.partitionOf(group, topic),
                 callId,
-                new Input(group, event),
+                new Input(group, event, owner),
                 listener);
     }
 
     /// Like [#submit], for a call; see [CoordinatorRuntime#submitWhenLoaded].
     void submitWhenLoaded(
             String group,
+            ResourceOwner owner,
             long callId,
             GroupEvent event,
             CoordinatorListener<GroupEffect> listener) {
         runtime.submitWhenLoaded(
                 topic -> CoordinatorTopic.partitionOf(group, topic),
                 callId,
-                new Input(group, event),
+                new Input(group, event, owner),
                 listener);
     }
 

@@ -33,6 +33,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -306,7 +307,7 @@ public final class GroupOffsetService {
                                 batch.add(each.partition, each.offset.metadata())
                                         .ifPresent(id -> offsets.put(id, each.offset));
                             }
-                            return router.submit(group, event)
+                            return router.submit(group, caller, event)
                                     .handle((effect, _) -> commitResult(group, batch, effect));
                         });
     }
@@ -317,7 +318,7 @@ public final class GroupOffsetService {
             return new CommitResult(Optional.of(ClassicGroupError.NOT_COORDINATOR), batch.errors);
         }
         if (error.isEmpty()) {
-            batch.reject(Set.copyOf(rejected), (key, id) -> rejection(group, key, id));
+            batch.reject(new HashSet<>(rejected), (key, id) -> rejection(group, key, id));
         }
         return new CommitResult(error, batch.errors);
     }
@@ -354,7 +355,9 @@ public final class GroupOffsetService {
                             // Nobody needs the offsets of a topic that is deleted meanwhile.
                             var request =
                                     LeaderRequest.of(
-                                            () -> addPending(commit, offsets).thenAccept(_ -> {}),
+                                            () ->
+                                                    addPending(commit, offsets, caller)
+                                                            .thenAccept(_ -> {}),
                                             (nodeId, context) ->
                                                     remote.commitInTransaction(
                                                             nodeId, context, commit, offsets));
@@ -380,7 +383,7 @@ public final class GroupOffsetService {
                             }
                             return offsets.isEmpty()
                                     ? CompletableFuture.completedFuture(Set.<TopicIdPartition>of())
-                                    : addPending(commit, offsets);
+                                    : addPending(commit, offsets, caller);
                         })
                 .thenApply(
                         deleted ->
@@ -404,7 +407,8 @@ public final class GroupOffsetService {
     /// @return the partitions that were omitted because their topic is deleted
     private CompletableFuture<Set<TopicIdPartition>> addPending(
             TransactionalOffsetCommit commit,
-            SortedMap<TopicIdPartition, CommittedOffset> offsets) {
+            SortedMap<TopicIdPartition, CommittedOffset> offsets,
+            RequestContext caller) {
         LongFunction<GroupEvent> event =
                 id ->
                         new GroupEvent.TransactionalCommit(
@@ -413,13 +417,13 @@ public final class GroupOffsetService {
                                 commit.producer(),
                                 commit.member(),
                                 offsets);
-        return router.submit(commit.group(), event)
+        return router.submit(commit.group(), caller, event)
                 .thenApply(
                         effect -> {
                             if (effect instanceof GroupEffect.TransactionRejected(_, var reason)) {
                                 throw new ApiException(GroupApiErrors.of(reason, commit));
                             }
-                            return Set.copyOf(
+                            return new HashSet<>(
                                     ((GroupEffect.OffsetCommitResponse) effect).rejected());
                         });
     }
@@ -451,7 +455,7 @@ public final class GroupOffsetService {
                             removed.forEach(each -> ids.add(partition(each, caller)));
                             var request =
                                     LeaderRequest.of(
-                                            () -> alterLocal(group, offsets, ids),
+                                            () -> alterLocal(group, offsets, ids, caller),
                                             (nodeId, context) ->
                                                     remote.alterOffsets(
                                                             nodeId, context, group, offsets, ids));
@@ -462,8 +466,10 @@ public final class GroupOffsetService {
     private CompletableFuture<Void> alterLocal(
             String group,
             SortedMap<TopicIdPartition, CommittedOffset> offsets,
-            SortedSet<TopicIdPartition> removed) {
-        return router.submit(group, callId -> new GroupEvent.AlterOffsets(callId, offsets, removed))
+            SortedSet<TopicIdPartition> removed,
+            RequestContext caller) {
+        return router.submit(
+                        group, caller, callId -> new GroupEvent.AlterOffsets(callId, offsets, removed))
                 .thenAccept(_ -> {});
     }
 
@@ -505,7 +511,7 @@ public final class GroupOffsetService {
                 continue;
             }
             deletions.add(
-                    alterLocal(group.name(), new TreeMap<>(), partitions)
+                    alterLocal(group.name(), new TreeMap<>(), partitions, batch.caller)
                             .exceptionallyCompose(
                                     failure -> {
                                         if (Failures.unwrap(failure) instanceof ApiException e

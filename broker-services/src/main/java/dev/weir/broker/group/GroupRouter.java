@@ -19,6 +19,7 @@ import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.common.ResourceOwner;
 
 import java.util.Objects;
 import java.util.Set;
@@ -89,22 +90,42 @@ public record GroupRouter(
         return routes().call(caller, target, retry, request);
     }
 
-    /// Submits a request to this node's coordinator, and waits for it if it is loading.
-    ///
-    /// @param event creates the event from the call id
-    /// @return completes on the coordinator thread; fails with an [ApiException]: the coordinator's
-    ///   rejection, or `NOT_COORDINATOR`
+    /// Like [#submit(String, RequestContext, LongFunction)], for a request that cannot enlarge the
+    /// group.
     CompletableFuture<GroupEffect> submit(String group, LongFunction<GroupEvent> event) {
         return submit(group, coordinator.nextCallId(), Retry.ALWAYS, event);
     }
 
+    /// Submits a request to this node's coordinator, and waits for it if it is loading.
+    ///
+    /// @param caller pays for the memory that the request adds to the group
+    /// @param event creates the event from the call id
+    /// @return completes on the coordinator thread; fails with an [ApiException]: the coordinator's
+    ///   rejection, or `NOT_COORDINATOR`
+    CompletableFuture<GroupEffect> submit(
+            String group, RequestContext caller, LongFunction<GroupEvent> event) {
+        return submit(group, caller.owner(), coordinator.nextCallId(), Retry.ALWAYS, event);
+    }
+
+    /// Submits a request that cannot enlarge the group.
+    ///
     /// @param retry with `IF_NOT_APPLIED`, the request fails with `CHANGE_OUTCOME_UNKNOWN` if the
     ///   coordinator changes after it has accepted the request
     CompletableFuture<GroupEffect> submit(
             String group, long callId, Retry retry, LongFunction<GroupEvent> event) {
+        return submit(group, ResourceOwner.UNKNOWN, callId, retry, event);
+    }
+
+    private CompletableFuture<GroupEffect> submit(
+            String group,
+            ResourceOwner owner,
+            long callId,
+            Retry retry,
+            LongFunction<GroupEvent> event) {
         var result = new CompletableFuture<GroupEffect>();
         coordinator.submitWhenLoaded(
                 group,
+                owner,
                 callId,
                 event.apply(callId),
                 new CoordinatorListener<>() {
@@ -112,7 +133,7 @@ public record GroupRouter(
                     public void onEffect(GroupEffect effect) {
                         if (effect instanceof GroupEffect.StatusResponse(_, var error)
                                 && error.isPresent()) {
-                            fail(GroupApiErrors.of(error.get(), group));
+                            fail(coordinator.toApiError(error.get(), group, owner));
                         } else {
                             result.complete(effect);
                         }

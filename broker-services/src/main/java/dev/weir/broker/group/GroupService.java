@@ -309,7 +309,7 @@ public final class GroupService {
     private CompletableFuture<GroupEffect> submitAsMember(
             String group, LongFunction<GroupEvent> event, RequestContext caller) {
         return router.authorize(caller, Operation.READ, group)
-                .thenCompose(_ -> router.submit(group, event));
+                .thenCompose(_ -> router.submit(group, caller, event));
     }
 
     private void requireTopics(String group, Stream<String> topics, RequestContext caller) {

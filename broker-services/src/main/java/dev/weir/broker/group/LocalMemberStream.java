@@ -11,6 +11,7 @@ import dev.weir.broker.group.core.GroupEvent;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.TopicImage;
 
@@ -33,6 +34,7 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
     private final GroupRouter router;
     private final String group;
     private final RequestContext caller;
+    private final ResourceOwner owner;
     private final Listener listener;
     private final Executor executor;
     private final long streamId;
@@ -47,6 +49,7 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
         this.router = router;
         this.group = group;
         this.caller = caller;
+        this.owner = caller.owner();
         this.listener = listener;
         this.executor = executor;
         this.streamId = router.coordinator().nextCallId();
@@ -129,7 +132,7 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
     }
 
     private void submit(GroupEvent event) {
-        router.coordinator().submit(group, streamId, event, this);
+        router.coordinator().submit(group, owner, streamId, event, this);
     }
 
     @Override
@@ -143,7 +146,8 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
                         rejected.isEmpty() ? Optional.empty() : Optional.of(notOwned(rejected)));
             }
             case GroupEffect.StreamEnded(_, var reason) ->
-                    listener.onEnded(Optional.of(GroupApiErrors.of(reason, group)));
+                    listener.onEnded(
+                            Optional.of(router.coordinator().toApiError(reason, group, owner)));
             case GroupEffect.MemberLeft _ -> listener.onEnded(Optional.empty());
             case GroupEffect.Response _, GroupEffect.SendMessage _ ->
                     throw new IllegalStateException(

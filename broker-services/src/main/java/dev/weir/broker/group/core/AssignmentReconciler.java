@@ -14,6 +14,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -21,6 +22,10 @@ import java.util.function.Supplier;
 /// partition is assigned to its new owner only after the old owner has acknowledged its revocation,
 /// and only while it has no pending offset (KIP-447).
 final class AssignmentReconciler {
+
+    /// The interval at which a group asks again for the memory for partitions that it has left
+    /// unassigned.
+    static final long MEMORY_RETRY_MS = 10_000;
 
     private final String group;
     private final Supplier<GroupConfig> config;
@@ -33,6 +38,12 @@ final class AssignmentReconciler {
 
     /// The earliest time of the next target assignment, monotonic; empty if there is no limit.
     private OptionalLong nextTargetMs = OptionalLong.empty();
+
+    /// The number of subscribed partitions if the target lacks some of them, and otherwise 0.
+    private int refusedCount;
+
+    /// When to ask for the memory for [#refusedCount] partitions again, monotonic.
+    private long memoryRetryAtMs = MemberSession.NEVER;
 
     AssignmentReconciler(
             String group,
@@ -81,10 +92,25 @@ final class AssignmentReconciler {
 
     /// Computes the target assignment if members, subscriptions or topics have changed, at most
     /// once per `consumer.assignment.interval.ms`.
-    void updateTarget(ClusterImage image, long nowMs) {
+    ///
+    /// @param tryReserve reserves the memory for a number of partitions. If it refuses, partitions
+    ///   that the group has not consumed so far stay unassigned until there is memory
+    void updateTarget(ClusterImage image, long nowMs, IntPredicate tryReserve) {
+        if (nowMs >= memoryRetryAtMs) {
+            boolean isReserved = tryReserve.test(refusedCount);
+            setRefusedCount(isReserved ? 0 : refusedCount, nowMs);
+            isTargetStale = isTargetStale || isReserved;
+        }
         if (isTargetStale && nowMs >= nextTargetMs.orElse(nowMs)) {
             permissions.update(image, contents.members());
-            target = TargetAssignmentBuilder.build(image, contents.members(), permissions::of);
+            var next = TargetAssignmentBuilder.build(image, contents.members(), permissions::of);
+            int count = next.values().stream().mapToInt(SortedSet::size).sum();
+            boolean isReserved = tryReserve.test(count);
+            if (!isReserved) {
+                removeNewPartitions(next);
+            }
+            setRefusedCount(isReserved ? 0 : count, nowMs);
+            target = next;
             isTargetStale = false;
             isPending = true;
             int intervalMs = config.get().assignmentIntervalMs();
@@ -93,10 +119,33 @@ final class AssignmentReconciler {
         }
     }
 
+    private void removeNewPartitions(Map<String, SortedSet<TopicIdPartition>> next) {
+        var before = subscribed();
+        for (var partitions : next.values()) {
+            // After a failover, only its offset shows a partition that is between two owners.
+            partitions.removeIf(
+                    partition ->
+                            !before.contains(partition)
+                                    && contents.owner(partition).isEmpty()
+                                    && !contents.offsets().containsKey(partition));
+        }
+    }
+
+    private void setRefusedCount(int count, long nowMs) {
+        refusedCount = count;
+        // A multiple of the interval, so that one tick serves all groups of a shard.
+        memoryRetryAtMs =
+                count == 0
+                        ? MemberSession.NEVER
+                        : (Math.floorDiv(nowMs, MEMORY_RETRY_MS) + 1) * MEMORY_RETRY_MS;
+    }
+
     /// Returns when a postponed target assignment is due, monotonic; [MemberSession#NEVER] if none
     /// is.
     long deadlineMs() {
-        return isTargetStale ? nextTargetMs.orElse(MemberSession.NEVER) : MemberSession.NEVER;
+        long staleAtMs =
+                isTargetStale ? nextTargetMs.orElse(MemberSession.NEVER) : MemberSession.NEVER;
+        return Math.min(staleAtMs, memoryRetryAtMs);
     }
 
     /// Assigns free partitions to the members with a stream, and revokes those that the target

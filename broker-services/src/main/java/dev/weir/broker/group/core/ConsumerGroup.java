@@ -506,9 +506,14 @@ final class ConsumerGroup {
     ///
     /// @param image must be at least as new as the group's records, so that a missing topic is
     ///   known to be deleted
-    void reconcile(ClusterImage image, CoordinatorTimestamp time, CoordinatorResult result) {
-        initialCounts.update(image, result);
-        reconciliation.updateTarget(image, time.nowMs());
+    /// @param memory limits what the group adds without a request
+    void reconcile(
+            ClusterImage image,
+            CoordinatorTimestamp time,
+            GroupMemoryAccount memory,
+            CoordinatorResult result) {
+        initialCounts.update(image, memory::hasRoomFor, result);
+        reconciliation.updateTarget(image, time.nowMs(), memory::tryReservePartitions);
         heartbeatMembers.releaseUnused(image, result);
         if (reconciliation.isPending()) {
             removeOffsetsOfDeletedTopics(image, result);

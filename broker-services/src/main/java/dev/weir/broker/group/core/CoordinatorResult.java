@@ -3,6 +3,7 @@ package dev.weir.broker.group.core;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.ArrayList;
@@ -12,7 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
 
 /// Accumulates the output of one or more group events: the records to append to the log, and the
 /// responses to send once those records are committed.
@@ -95,6 +98,17 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
     void confirmLeadership(boolean isRequired) {
         confirmsLeadership = true;
         requiresConfirmation |= isRequired;
+    }
+
+    /// Adds the owner of its group to each record. No record may be written afterwards.
+    ///
+    /// @param ownerOfGroup returns the owner for a group id
+    void addOwners(Function<String, ResourceOwner> ownerOfGroup) {
+        UnaryOperator<GroupStateRecord> withOwner =
+                record -> GroupStateRecord.Owned.of(ownerOfGroup.apply(record.group()), record);
+        fixedRecords.replaceAll(withOwner);
+        records.replaceAll((_, record) -> withOwner.apply(record));
+        assignmentRecords.replaceAll((_, record) -> withOwner.apply(record));
     }
 
     void addEffect(GroupEffect effect) {

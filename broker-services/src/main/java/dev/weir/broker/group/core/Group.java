@@ -7,6 +7,7 @@ import dev.weir.broker.group.classic.core.ClassicGroupError;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.broker.group.classic.core.ClassicResponse;
 import dev.weir.broker.group.classic.core.Generation;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
@@ -20,6 +21,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// The state of one consumer group: its members, and its committed and pending offsets.
@@ -50,6 +52,9 @@ final class Group {
     /// Kafka, the group can be listed and deleted for a while. This is not persisted.
     private long offsetsDeletedAtMs;
 
+    /// The owner in the last replayed record that has one.
+    private ResourceOwner storedOwner = ResourceOwner.UNKNOWN;
+
     /// @param config supplies the group's current configuration
     /// @param offsetsRetentionMs supplies the cluster's current `offsets.retention.ms`
     Group(
@@ -76,6 +81,11 @@ final class Group {
         return hasNoState() && contents.heapBytes() == 0;
     }
 
+    /// Returns the owner to store with the group's records.
+    ResourceOwner owner() {
+        return footprint.owner();
+    }
+
     /// Stops counting the group's memory.
     void release() {
         footprint.release();
@@ -89,6 +99,10 @@ final class Group {
                     classic.replayRemoved(memberId);
             case GroupStateRecord.GenerationSaved(_, var generation) -> classic.replay(generation);
             case GroupStateRecord.GenerationRemoved _ -> classic.replay(Generation.NONE);
+            case GroupStateRecord.Owned(var owner, var change) -> {
+                storedOwner = owner;
+                replay(change);
+            }
             default -> contents.replay(record);
         }
     }
@@ -100,21 +114,23 @@ final class Group {
         if (classic.completeInterruptedRemoval(new ClassicOutputAdapter(name, contents, result))) {
             maybeTransitionToEmpty(Membership.CLASSIC, time, result);
         }
-        footprint.update(hasNoState());
+        footprint.update(hasNoState(), storedOwner);
     }
 
     /// Handles an event. [#reconcile] must follow, but one call covers any number of events.
     ///
+    /// @param caller pays for the memory that the event adds
     /// @param image the coordinator's latest metadata image
     void handle(
             GroupEvent event,
+            ResourceOwner caller,
             CoordinatorTimestamp time,
             ClusterImage image,
             CoordinatorResult result) {
         if (dependsOnMembership(event) && deadlineMs() <= time.nowMs()) {
             expire(time, result);
         }
-        if (!footprint.admits(event, image)) {
+        if (!footprint.admits(event, caller, image)) {
             rejectForMemory(event, time, result);
             return;
         }
@@ -163,7 +179,7 @@ final class Group {
         if (hasNoState()) {
             respondToReads(image, result);
         }
-        footprint.update(hasNoState());
+        footprint.update(hasNoState(), caller);
     }
 
     /// Returns the rules for the group's pending offsets.
@@ -184,7 +200,7 @@ final class Group {
             long wallMs,
             CoordinatorResult result) {
         transactionalOffsets(image).end(producerId, isCommit, wallMs, result);
-        footprint.update(hasNoState());
+        footprint.update(hasNoState(), null);
     }
 
     private void rejectForMemory(
@@ -324,9 +340,10 @@ final class Group {
 
     private void alterOffsets(
             GroupEvent.AlterOffsets request, ClusterImage image, CoordinatorResult result) {
+        var owned = possiblyOwned(image);
         boolean isOwned =
-                request.offsets().keySet().stream().anyMatch(each -> isOwned(each, image))
-                        || request.removed().stream().anyMatch(each -> isOwned(each, image));
+                request.offsets().keySet().stream().anyMatch(owned)
+                        || request.removed().stream().anyMatch(owned);
         if (isOwned) {
             respond(request.callId(), Optional.of(GroupError.GROUP_NOT_EMPTY), result);
             return;
@@ -351,12 +368,13 @@ final class Group {
         respond(request.callId(), Optional.empty(), result);
     }
 
-    /// Returns whether a member may be consuming the partition. A classic member with an unknown
-    /// subscription is assumed to.
-    private boolean isOwned(TopicIdPartition partition, ClusterImage image) {
-        var topic = topic(partition, image).map(TopicImage::name);
-        return contents.owner(partition).isPresent()
-                || classic.snapshot().maySubscribeTo(topic.orElse(""));
+    /// Returns a test for the partitions that a member may be consuming. A classic member with an
+    /// unknown subscription may be consuming any.
+    private Predicate<TopicIdPartition> possiblyOwned(ClusterImage image) {
+        var topics = classic.snapshot().possibleTopics();
+        return partition ->
+                contents.owner(partition).isPresent()
+                        || topics.test(topic(partition, image).map(TopicImage::name).orElse(""));
     }
 
     private void respondToOffsetReads(CoordinatorResult result) {
@@ -501,6 +519,8 @@ final class Group {
         if (isExpired) {
             deleteState(result);
         }
+        // Otherwise the caller of the next event would be credited with what has expired.
+        footprint.update(hasNoState(), null);
     }
 
     /// Returns the monotonic time of the next membership deadline for [#expire], or
@@ -514,8 +534,9 @@ final class Group {
     /// @param image must be at least as new as the group's records, so that a missing topic is
     ///   known to be deleted
     void reconcile(ClusterImage image, CoordinatorTimestamp time, CoordinatorResult result) {
-        consumers.reconcile(image, time, result);
+        consumers.reconcile(image, time, footprint, result);
+        footprint.onReconciled();
         respondToReads(image, result);
-        footprint.update(hasNoState());
+        footprint.update(hasNoState(), null);
     }
 }

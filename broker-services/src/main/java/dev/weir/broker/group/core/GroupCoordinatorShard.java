@@ -4,6 +4,7 @@ package dev.weir.broker.group.core;
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.classic.core.ClassicRequest;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
@@ -47,7 +48,14 @@ public final class GroupCoordinatorShard
     private @Nullable GroupTransactions transactions;
 
     /// An event and the id of its group.
-    public record Input(String group, GroupEvent event) {
+    ///
+    /// @param owner pays for the memory that the event adds to the group
+    public record Input(String group, GroupEvent event, ResourceOwner owner) {
+
+        /// Creates an input without a known owner.
+        public Input(String group, GroupEvent event) {
+            this(group, event, ResourceOwner.UNKNOWN);
+        }
 
         /// Returns the input for a message from a transaction coordinator.
         public static Input of(TransactionMessage.ToParticipant message) {
@@ -135,7 +143,7 @@ public final class GroupCoordinatorShard
         var name = input.group();
         boolean isNew = !groups.containsKey(name);
         var group = group(name);
-        group.handle(input.event(), time, image, pending);
+        group.handle(input.event(), input.owner(), time, image, pending);
         if (isNew && group.isBlank()) {
             groups.remove(name);
         } else {
@@ -217,7 +225,13 @@ public final class GroupCoordinatorShard
         dirtyGroups.clear();
         var result = pending;
         pending = new CoordinatorResult();
+        result.addOwners(this::ownerOf);
         return result;
+    }
+
+    private ResourceOwner ownerOf(String name) {
+        var group = groups.get(name);
+        return group == null ? ResourceOwner.UNKNOWN : group.owner();
     }
 
     private final class ShardGroups implements GroupTransactions.Groups {

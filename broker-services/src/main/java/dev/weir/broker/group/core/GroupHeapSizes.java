@@ -60,11 +60,18 @@ final class GroupHeapSizes {
 
     /// Returns the size of a pending offset, or 0 for null.
     static long ofPending(@Nullable PendingOffset pending) {
-        return pending == null ? 0 : ofPending(pending.offset(), pending.memberId());
+        return pending == null
+                ? 0
+                : PENDING_BYTES + ofOffset(pending.offset()) + ofText(pending.memberId());
     }
 
-    static long ofPending(CommittedOffset offset, String memberId) {
-        return PENDING_BYTES + ofOffset(offset) + ofText(memberId);
+    /// Returns the size of a pending offset, less what it adds to the partition's committed offset
+    /// when it replaces it. That part must fit the owner's share before the transaction commits.
+    static long ofTemporary(@Nullable CommittedOffset committed, @Nullable PendingOffset pending) {
+        return pending == null
+                ? 0
+                : ofPending(pending)
+                        - Math.max(0, ofOffset(pending.offset()) - ofOffset(committed));
     }
 
     /// Returns the size of the initial partition count kept for a topic or pattern.

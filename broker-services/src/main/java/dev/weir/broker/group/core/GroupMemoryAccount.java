@@ -5,14 +5,18 @@ import dev.weir.broker.group.classic.core.ClassicGroup;
 import dev.weir.broker.group.classic.core.ClassicMember;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.broker.group.classic.core.ConsumerProtocolParser;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /// Charges one consumer group's estimated heap usage to the node's [GroupMemoryBudget], and decides
@@ -26,17 +30,36 @@ final class GroupMemoryAccount {
     private final PersistentGroupState contents;
     private final ConsumerGroup consumers;
     private final ClassicGroup classic;
+    private final GroupCharges lasting;
+
+    /// The charges for [PersistentGroupState#temporaryBytes].
+    private final GroupCharges temporary;
 
     /// The heap for the partitions of the largest subscription since the group was last empty. It
     /// is counted from admission, because the partitions are assigned later.
     private long subscribedBytes;
 
-    private long countedBytes;
+    /// The topics and patterns whose initial partition counts the next reconciliation will record.
+    /// They are counted from admission, because one reconciliation follows many requests.
+    private Set<TopicSelector> reservedSelectors = Set.of();
+
+    private long reservedBytes;
 
     /// @param stateBytes the growth of members and offsets; negative if they shrink
     /// @param subscribedBytes the heap for the partitions of a new subscription
-    private record Growth(long stateBytes, long subscribedBytes) {
+    /// @param temporaryBytes the further growth that lasts only until a transaction commits
+    /// @param selectors the topics and patterns whose initial partition counts are part of
+    ///   `stateBytes`
+    private record Growth(
+            long stateBytes,
+            long subscribedBytes,
+            long temporaryBytes,
+            List<TopicSelector> selectors) {
         static final Growth NONE = new Growth(0, 0);
+
+        Growth(long stateBytes, long subscribedBytes) {
+            this(stateBytes, subscribedBytes, 0, List.of());
+        }
     }
 
     GroupMemoryAccount(
@@ -50,46 +73,93 @@ final class GroupMemoryAccount {
         this.contents = contents;
         this.consumers = consumers;
         this.classic = classic;
+        this.lasting = new GroupCharges(memory::add);
+        this.temporary = new GroupCharges(memory::addTemporarily);
     }
 
-    /// Returns whether there is memory for what the event may add. [#update] has to follow.
-    boolean admits(GroupEvent event, ClusterImage image) {
+    /// Returns whether the caller's share has room for what the event may add. [#update] has to
+    /// follow.
+    boolean admits(GroupEvent event, ResourceOwner caller, ClusterImage image) {
         var growth = growth(event, image);
         long bytes = growth.stateBytes + Math.max(0, growth.subscribedBytes - partitionBytes());
+        boolean isNewGroup = bytes > 0 && lasting.totalBytes() == 0;
+        if (isNewGroup) {
+            bytes += GroupHeapSizes.ofGroup(name);
+        }
         boolean isAdmitted =
-                isTemporary(event)
-                        ? memory.admitsTemporarily(bytes)
-                        : memory.admits(bytes, countedBytes == 0);
+                memory.admits(caller, bytes, isNewGroup)
+                        && memory.admitsTemporarily(caller, growth.temporaryBytes);
         if (isAdmitted) {
             subscribedBytes = Math.max(subscribedBytes, growth.subscribedBytes);
+            reserve(growth.selectors);
         }
         return isAdmitted;
+    }
+
+    private void reserve(List<TopicSelector> selectors) {
+        if (selectors.isEmpty()) {
+            return;
+        }
+        if (reservedSelectors.isEmpty()) {
+            reservedSelectors = new HashSet<>();
+        }
+        reservedSelectors.addAll(selectors);
+        reservedBytes += initialCountBytes(selectors);
+    }
+
+    /// Returns whether there is memory for growth that no request has been admitted for.
+    boolean hasRoomFor(long bytes) {
+        return memory.admits(lasting.latest(), bytes, false);
+    }
+
+    /// Ends the reservations for initial partition counts. [#update] has to follow.
+    void onReconciled() {
+        reservedSelectors = Set.of();
+        reservedBytes = 0;
+    }
+
+    /// Reserves the memory for an assignment of `count` partitions, unless it does not fit. The
+    /// number can grow without any request, when partitions are created. [#update] has to follow.
+    boolean tryReservePartitions(int count) {
+        long bytes = (long) count * GroupHeapSizes.ASSIGNED_PARTITION_BYTES;
+        boolean isAdmitted = hasRoomFor(bytes - partitionBytes());
+        if (isAdmitted) {
+            subscribedBytes = Math.max(subscribedBytes, bytes);
+        }
+        return isAdmitted;
+    }
+
+    /// Returns the owner to store with the group's records. It pays for the whole group when the
+    /// next coordinator has loaded it.
+    ResourceOwner owner() {
+        return lasting.largest();
     }
 
     /// Charges the group's current size to the budget.
     ///
     /// @param hasNoState whether the group is about to be dropped
-    void update(boolean hasNoState) {
+    /// @param cause the owner that has changed the size; null if no request has
+    void update(boolean hasNoState, @Nullable ResourceOwner cause) {
         if (contents.members().isEmpty() && classic.isEmpty()) {
             subscribedBytes = 0;
         }
-        count(
+        lasting.resize(
                 hasNoState
                         ? 0
                         : GroupHeapSizes.ofGroup(name)
                                 + contents.heapBytes()
+                                - contents.temporaryBytes()
                                 + classic.heapBytes()
-                                + partitionBytes());
+                                + reservedBytes
+                                + partitionBytes(),
+                cause);
+        temporary.resize(contents.temporaryBytes(), cause);
     }
 
     /// Stops counting the group.
     void release() {
-        count(0);
-    }
-
-    private void count(long bytes) {
-        memory.add(bytes - countedBytes);
-        countedBytes = bytes;
+        lasting.resize(0, null);
+        temporary.resize(0, null);
     }
 
     private long partitionBytes() {
@@ -154,20 +224,29 @@ final class GroupMemoryAccount {
                         + (existing == null
                                 ? newMemberBytes
                                 : -GroupHeapSizes.ofSubscription(existing.subscription()));
-        var selectors =
-                Stream.concat(
-                        subscription.topics().stream().map(TopicSelector::topic),
-                        Stream.of(subscription.pattern())
-                                .filter(pattern -> !pattern.isEmpty())
-                                .map(TopicSelector::pattern));
-        bytes +=
-                selectors
-                        .filter(selector -> contents.initialCount(selector).isEmpty())
-                        .mapToLong(GroupHeapSizes::ofInitialCount)
-                        .sum();
         var topics = new SubscriptionResolver(image.topics()).resolve(subscription);
+        var selectors = new ArrayList<TopicSelector>();
+        subscription.topics().forEach(topic -> selectors.add(TopicSelector.topic(topic)));
+        var pattern = TopicSelector.pattern(subscription.pattern());
+        if (!subscription.pattern().isEmpty() && contents.initialCount(pattern).isEmpty()) {
+            selectors.add(pattern);
+            topics.stream()
+                    .filter(topic -> !subscription.topics().contains(topic.name()))
+                    .forEach(topic -> selectors.add(TopicSelector.topic(topic.name())));
+        }
+        selectors.removeIf(
+                selector ->
+                        contents.initialCount(selector).isPresent()
+                                || reservedSelectors.contains(selector));
         return new Growth(
-                bytes, partitions(topics.stream()) * GroupHeapSizes.ASSIGNED_PARTITION_BYTES);
+                bytes + initialCountBytes(selectors),
+                partitions(topics.stream()) * GroupHeapSizes.ASSIGNED_PARTITION_BYTES,
+                0,
+                selectors);
+    }
+
+    private static long initialCountBytes(List<TopicSelector> selectors) {
+        return selectors.stream().mapToLong(GroupHeapSizes::ofInitialCount).sum();
     }
 
     private Growth ofOffsets(Map<TopicIdPartition, CommittedOffset> offsets) {
@@ -183,19 +262,22 @@ final class GroupMemoryAccount {
 
     private Growth ofPending(GroupEvent.TransactionalCommit commit) {
         long bytes = 0;
-        var stored = contents.pendingOffsets();
+        long temporaryBytes = 0;
         for (var offset : commit.offsets().entrySet()) {
-            bytes +=
-                    GroupHeapSizes.ofPending(offset.getValue(), commit.identity().memberId())
-                            - GroupHeapSizes.ofPending(stored.get(offset.getKey()));
+            var committed = contents.offsets().get(offset.getKey());
+            var before = contents.pendingOffsets().get(offset.getKey());
+            var next =
+                    new PendingOffset(
+                            commit.producer(),
+                            offset.getValue(),
+                            commit.identity().memberId(),
+                            false);
+            bytes += GroupHeapSizes.ofPending(next) - GroupHeapSizes.ofPending(before);
+            temporaryBytes +=
+                    GroupHeapSizes.ofTemporary(committed, next)
+                            - GroupHeapSizes.ofTemporary(committed, before);
         }
-        return new Growth(bytes, 0);
-    }
-
-    /// Returns whether the event adds only pending offsets that will replace committed ones.
-    private boolean isTemporary(GroupEvent event) {
-        return event instanceof GroupEvent.TransactionalCommit commit
-                && contents.offsets().keySet().containsAll(commit.offsets().keySet());
+        return new Growth(bytes - temporaryBytes, 0, temporaryBytes, List.of());
     }
 
     private static Stream<TopicImage> topics(ClassicMember member, ClusterImage image) {

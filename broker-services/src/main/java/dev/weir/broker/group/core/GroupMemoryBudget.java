@@ -1,48 +1,87 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
-/// Limits the estimated heap usage of all consumer groups that one node coordinates.
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
+import dev.weir.common.ResourceUsage;
+
+import org.jspecify.annotations.Nullable;
+
+/// Limits the estimated heap usage of all consumer groups that one node coordinates, and divides it
+/// among their owners with a [FairShare].
 ///
-/// New groups may fill three quarters of the limit, so that existing groups can still grow and
-/// replace their members. State that is loaded from the log is always counted, even above the
-/// limit.
+/// An owner is refused new groups before it has used up its share, so that its existing groups can
+/// still grow and replace their members. The memory that is released when a transaction commits has
+/// a separate limit of half the size, so that running applications can still commit. State that is
+/// loaded from the log is always counted, even above the limits.
 ///
-/// Only one thread may make changes; reads are thread-safe.
+/// Not thread-safe, except for [#usedBytes] and [#limitBytes].
 public final class GroupMemoryBudget {
 
-    private final long limitBytes;
+    /// The name of this resource in a [ResourceUsage].
+    public static final String RESOURCE = "consumer-groups";
+
+    private final FairShare lasting;
+    private final FairShare temporary;
     private volatile long usedBytes;
 
-    /// @param limitBytes the size above which no group may grow
+    /// Null after a change.
+    private @Nullable ResourceUsage usage;
+
+    /// @param limitBytes the size above which no group may grow; at least 1
     public GroupMemoryBudget(long limitBytes) {
-        this.limitBytes = limitBytes;
+        lasting = new FairShare(limitBytes);
+        temporary = new FairShare(Math.max(1, limitBytes / 2));
     }
 
-    /// Returns the number of bytes in use.
+    /// Returns the number of bytes in use, including those for open transactions.
     public long usedBytes() {
         return usedBytes;
     }
 
     /// Returns the limit, in bytes.
     public long limitBytes() {
-        return limitBytes;
+        return lasting.limit();
     }
 
-    /// Returns whether a group may grow by this many bytes. It may always stay as it is or shrink.
-    boolean admits(long growthBytes, boolean isNewGroup) {
-        long maxBytes = isNewGroup ? limitBytes - limitBytes / 4 : limitBytes;
-        return growthBytes <= 0 || growthBytes <= maxBytes - usedBytes;
+    /// Returns the usage and its largest owners, without the bytes for open transactions.
+    public ResourceUsage usage() {
+        if (usage == null) {
+            usage = ResourceUsage.of(RESOURCE, lasting);
+        }
+        return usage;
     }
 
-    /// Returns whether a group may grow until its transaction ends. This may exceed the limit by
-    /// half, so that running applications can still commit when the budget is used up.
-    boolean admitsTemporarily(long growthBytes) {
-        return growthBytes <= 0 || usedBytes + growthBytes - limitBytes <= limitBytes / 2;
+    /// Describes for an error message how much an owner holds. It must be sanitized.
+    public String describe(ResourceOwner owner) {
+        var text = lasting.describe(owner, "bytes");
+        return temporary.usedBy(owner.withoutClientId()) == 0
+                ? text
+                : text + "; for offsets in open transactions, " + temporary.describe(owner, "bytes");
+    }
+
+    /// Returns whether an owner may add this many bytes to a group. It may always add none.
+    boolean admits(ResourceOwner owner, long growthBytes, boolean isNewGroup) {
+        return isNewGroup
+                ? lasting.admitsNewItem(owner, growthBytes)
+                : lasting.admits(owner, growthBytes);
+    }
+
+    /// Returns whether an owner may add this many bytes until its transaction ends.
+    boolean admitsTemporarily(ResourceOwner owner, long growthBytes) {
+        return temporary.admits(owner, growthBytes);
     }
 
     /// @param bytes negative to release
-    void add(long bytes) {
-        long before = usedBytes;
-        usedBytes = before + bytes;
+    void add(ResourceOwner owner, long bytes) {
+        lasting.add(owner, bytes);
+        usage = null;
+        usedBytes = lasting.used() + temporary.used();
+    }
+
+    /// Like [#add], for the bytes that are released when a transaction commits.
+    void addTemporarily(ResourceOwner owner, long bytes) {
+        temporary.add(owner, bytes);
+        usedBytes = lasting.used() + temporary.used();
     }
 }

@@ -3,6 +3,7 @@ package dev.weir.broker.group.core;
 
 import dev.weir.broker.group.classic.core.ClassicMember;
 import dev.weir.broker.group.classic.core.Generation;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 
 import java.util.Optional;
@@ -28,8 +29,16 @@ public sealed interface GroupStateRecord {
         /// The key of a group's committed and pending offset for a partition.
         record OfOffset(String group, TopicIdPartition partition) implements Key {}
 
-        /// The key of the initial partition count of a subscribed topic or pattern.
-        record OfSelector(String group, TopicSelector selector) implements Key {}
+        /// The key of the initial partition count of a subscribed topic or pattern. It is ordered
+        /// for the same reason as its selector.
+        record OfSelector(String group, TopicSelector selector)
+                implements Key, Comparable<OfSelector> {
+            @Override
+            public int compareTo(OfSelector other) {
+                int order = selector.compareTo(other.selector);
+                return order == 0 ? group.compareTo(other.group) : order;
+            }
+        }
 
         /// The key of a member of a classic group.
         record OfClassicMember(String group, String memberId) implements Key {}
@@ -39,6 +48,26 @@ public sealed interface GroupStateRecord {
 
         /// The key of the time at which a group became empty.
         record OfEmptiness(String group) implements Key {}
+    }
+
+    /// Another record, together with the owner that pays for the group after a replay. The owner is
+    /// part of the record's value, so it lasts as long as any state of the group.
+    record Owned(ResourceOwner owner, GroupStateRecord change) implements GroupStateRecord {
+
+        /// Returns `change` with its owner, or alone if the owner is unknown.
+        public static GroupStateRecord of(ResourceOwner owner, GroupStateRecord change) {
+            return owner.kind() == ResourceOwner.Kind.UNKNOWN ? change : new Owned(owner, change);
+        }
+
+        @Override
+        public String group() {
+            return change.group();
+        }
+
+        @Override
+        public Key key() {
+            return change.key();
+        }
     }
 
     /// The complete new state of a member.

@@ -3,6 +3,7 @@ package dev.weir.broker.group.core;
 
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.ProducerIdentity;
@@ -63,7 +64,11 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
     }
 
     /// @param mayWait whether the commit may still wait for another producer's transaction
-    record Write(String group, GroupEvent.TransactionalCommit commit, boolean mayWait) {}
+    record Write(
+            String group,
+            GroupEvent.TransactionalCommit commit,
+            ResourceOwner owner,
+            boolean mayWait) {}
 
     private final Groups groups;
     private final TransactionParticipant<Write> participant;
@@ -108,7 +113,7 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
             case GroupEvent.MessageReceived(var message) ->
                     participant.onMessage(message, now.nowMs());
             case GroupEvent.TransactionalCommit commit ->
-                    admit(new Write(input.group(), commit, true));
+                    admit(new Write(input.group(), commit, input.owner(), true));
             default -> {
                 delayed.takeBefore(input).forEach(this::resume);
                 if (!delayIfBlocked(input)) {
@@ -155,7 +160,7 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
 
     private void resume(Input input) {
         if (input.event() instanceof GroupEvent.TransactionalCommit commit) {
-            resumed.add(new Write(input.group(), commit, false));
+            resumed.add(new Write(input.group(), commit, input.owner(), false));
         } else {
             groups.apply(input, time);
         }
@@ -204,7 +209,7 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
 
     @Override
     public boolean write(Write write) {
-        var input = new Input(write.group(), write.commit());
+        var input = new Input(write.group(), write.commit(), write.owner());
         if (write.mayWait() && delayIfBlocked(input)) {
             return false;
         }

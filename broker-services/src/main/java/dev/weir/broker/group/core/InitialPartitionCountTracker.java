@@ -4,7 +4,9 @@ package dev.weir.broker.group.core;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.ArrayList;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 
 /// Records each topic's partition count when a consumer group first subscribes to it.
 ///
@@ -28,7 +30,10 @@ final class InitialPartitionCountTracker {
     }
 
     /// Writes the initial partition count of every newly subscribed topic and pattern.
-    void update(ClusterImage image, CoordinatorResult result) {
+    ///
+    /// @param hasRoomFor tests whether a number of bytes fits the memory limit. A topic for which
+    ///   the group has only offsets is otherwise recorded when a member subscribes to it
+    void update(ClusterImage image, LongPredicate hasRoomFor, CoordinatorResult result) {
         if (!isStale) {
             return;
         }
@@ -41,9 +46,6 @@ final class InitialPartitionCountTracker {
             patterns.add(member.subscription().pattern());
         }
         patterns.remove("");
-        for (var partition : contents.offsets().keySet()) {
-            image.topics().topic(partition.topicId()).ifPresent(topic -> names.add(topic.name()));
-        }
         // A new topic that matches an already recorded pattern was created after the subscription,
         // even if a member now also lists it by name.
         var createdLater = new TreeSet<String>();
@@ -57,6 +59,7 @@ final class InitialPartitionCountTracker {
                 newPatterns.add(pattern);
             }
         }
+        addTopicsWithOffsets(names, image, hasRoomFor);
         for (var name : names) {
             if (contents.initialCount(TopicSelector.topic(name)).isEmpty()) {
                 var initialCount =
@@ -74,6 +77,24 @@ final class InitialPartitionCountTracker {
                     new GroupStateRecord.InitialCountSaved(
                             group, TopicSelector.pattern(pattern), InitialPartitionCount.ABSENT),
                     contents);
+        }
+    }
+
+    private void addTopicsWithOffsets(
+            Set<String> names, ClusterImage image, LongPredicate hasRoomFor) {
+        var added = new TreeSet<String>();
+        for (var partition : contents.offsets().keySet()) {
+            image.topics().topic(partition.topicId()).ifPresent(topic -> added.add(topic.name()));
+        }
+        added.removeIf(names::contains);
+        long bytes =
+                added.stream()
+                        .map(TopicSelector::topic)
+                        .filter(selector -> contents.initialCount(selector).isEmpty())
+                        .mapToLong(GroupHeapSizes::ofInitialCount)
+                        .sum();
+        if (hasRoomFor.test(bytes)) {
+            names.addAll(added);
         }
     }
 }

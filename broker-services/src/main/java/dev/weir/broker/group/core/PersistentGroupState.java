@@ -32,6 +32,7 @@ public final class PersistentGroupState {
     private final Map<TopicIdPartition, String> owners = new HashMap<>();
     private long emptySinceMs;
     private long heapBytes;
+    private long temporaryBytes;
 
     /// Applies a record that was read from the log. In a compacted log, ownership is consistent
     /// only at the end, so [#rebuildOwners] must follow the replay.
@@ -102,6 +103,7 @@ public final class PersistentGroupState {
             }
             case GroupStateRecord.GroupEmptied(_, long sinceMs) -> emptySinceMs = sinceMs;
             case GroupStateRecord.GroupRemoved _ -> emptySinceMs = 0;
+            case GroupStateRecord.Owned(_, var change) -> apply(change, onRemoved, onSaved);
         }
     }
 
@@ -117,6 +119,9 @@ public final class PersistentGroupState {
                         : pendingOffsets.put(partition, pending);
         heapBytes += GroupHeapSizes.ofOffset(committed) - GroupHeapSizes.ofOffset(oldCommitted);
         heapBytes += GroupHeapSizes.ofPending(pending) - GroupHeapSizes.ofPending(oldPending);
+        temporaryBytes +=
+                GroupHeapSizes.ofTemporary(committed, pending)
+                        - GroupHeapSizes.ofTemporary(oldCommitted, oldPending);
     }
 
     private void addOwner(MemberState member) {
@@ -142,6 +147,11 @@ public final class PersistentGroupState {
     /// bytes.
     long heapBytes() {
         return heapBytes;
+    }
+
+    /// Returns the part of [#heapBytes] that is needed only while transactions are open.
+    long temporaryBytes() {
+        return temporaryBytes;
     }
 
     /// Returns the number of partitions that members own.

@@ -23,6 +23,7 @@ import dev.weir.broker.group.core.MemberState;
 import dev.weir.broker.group.core.OwnershipEpochs;
 import dev.weir.broker.group.core.PendingOffset;
 import dev.weir.broker.group.core.TopicSelector;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
 
@@ -62,8 +63,14 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
 
     @Override
     public byte @Nullable [] value(GroupStateRecord record, long metadataOffset) {
-        var value = GroupValue.newBuilder().setMetadataOffset(metadataOffset);
+        return encode(record, GroupValue.newBuilder().setMetadataOffset(metadataOffset));
+    }
+
+    private static byte @Nullable [] encode(GroupStateRecord record, GroupValue.Builder value) {
         switch (record) {
+            case GroupStateRecord.Owned(var owner, var change) -> {
+                return encode(change, value.setResourceOwner(owner.encode()));
+            }
             case GroupStateRecord.MemberSaved(_, var member) -> value.setMember(value(member));
             case GroupStateRecord.OffsetSaved(_, _, var offset) -> value.setOffset(value(offset));
             case GroupStateRecord.PendingOffsetSaved(_, _, var committed, var pending) ->
@@ -149,7 +156,8 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
                             throw new InvalidProtocolBufferException(
                                     "the key of the group record has no subject");
                 };
-        return new Stored<>(record, value.getMetadataOffset());
+        var owner = ResourceOwner.decode(value.getResourceOwner());
+        return new Stored<>(GroupStateRecord.Owned.of(owner, record), value.getMetadataOffset());
     }
 
     private static GroupStateRecord offsetRecord(

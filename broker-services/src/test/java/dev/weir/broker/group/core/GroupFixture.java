@@ -4,6 +4,7 @@ package dev.weir.broker.group.core;
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.classic.core.ClassicRequest;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
@@ -54,6 +55,9 @@ public final class GroupFixture {
 
     /// The permission of the next members.
     public Predicate<String> mayDescribe = _ -> true;
+
+    /// The owner of the next requests.
+    ResourceOwner owner = ResourceOwner.UNKNOWN;
 
     public long nowMs = 1_000;
     private int leaderEpoch;
@@ -302,7 +306,7 @@ public final class GroupFixture {
     }
 
     void handle(String group, GroupEvent event) {
-        shard.handle(new GroupCoordinatorShard.Input(group, event), time());
+        shard.handle(new GroupCoordinatorShard.Input(group, event, owner), time());
         drain();
     }
 
@@ -377,7 +381,11 @@ public final class GroupFixture {
 
     /// Simulates a coordinator failover by replaying the log into a new shard.
     void failOver() {
-        shard = newShard(new GroupMemoryBudget(Long.MAX_VALUE), ++leaderEpoch);
+        failOver(new GroupMemoryBudget(Long.MAX_VALUE));
+    }
+
+    void failOver(GroupMemoryBudget memory) {
+        shard = newShard(memory, ++leaderEpoch);
         inFlight = null;
         log.forEach(shard::replay);
         shard.onLoaded(image, time());

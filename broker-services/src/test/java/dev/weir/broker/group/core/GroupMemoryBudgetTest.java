@@ -11,6 +11,7 @@ import dev.weir.broker.group.classic.core.ClassicProtocol;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.broker.group.classic.core.ClassicResponse;
 import dev.weir.broker.group.classic.core.OpaqueBytes;
+import dev.weir.common.ResourceOwner;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,6 +36,7 @@ class GroupMemoryBudgetTest {
     @BeforeEach
     void createTopics() {
         groups.shard = GroupFixture.newShard(memory, 0);
+        groups.owner = ResourceOwner.SYSTEM;
         groups.createTopic("small", 100);
         groups.createTopic("large", 1_000);
     }

@@ -15,6 +15,7 @@ import dev.weir.broker.group.classic.core.ClassicProtocol;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.broker.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.broker.group.classic.core.OpaqueBytes;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
@@ -605,7 +606,7 @@ class GroupTransactionsTest {
         var memory = new GroupMemoryBudget(100_000);
         useBudget(memory);
         groups.setOffset(T0, 1);
-        memory.add(100_000);
+        memory.add(ResourceOwner.SYSTEM, 100_000);
         long before = memory.usedBytes();
 
         assertThat(result(producer.send(NO_MEMBER, T1, 5))).isEqualTo(GroupError.COORDINATOR_FULL);
@@ -614,7 +615,7 @@ class GroupTransactionsTest {
         producer.commit();
 
         assertThat(memory.usedBytes()).isEqualTo(before);
-        memory.add(50_000);
+        memory.addTemporarily(ResourceOwner.SYSTEM, 50_000);
         assertThat(result(producer.send(NO_MEMBER, T0, 6))).isEqualTo(GroupError.COORDINATOR_FULL);
     }
 

@@ -17,6 +17,7 @@ import dev.weir.broker.group.core.MemberClientInfo;
 import dev.weir.broker.group.core.MemberState;
 import dev.weir.broker.group.core.OwnershipEpochs;
 import dev.weir.broker.group.core.PendingOffset;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
 
@@ -84,6 +85,11 @@ class GroupStateRecordCodecTest {
                         "g", PARTITION, new CommittedOffset(5, OptionalInt.of(0), "", 6)),
                 new GroupStateRecord.OffsetRemoved("g", PARTITION),
                 new GroupStateRecord.GroupEmptied("g", 11),
+                new GroupStateRecord.Owned(
+                        ResourceOwner.user("anna"), new GroupStateRecord.MemberSaved("g", member)),
+                new GroupStateRecord.Owned(
+                        ResourceOwner.address("::1", "a/b"),
+                        new GroupStateRecord.GroupEmptied("g", 11)),
                 new GroupStateRecord.GroupRemoved("g"));
     }
 
