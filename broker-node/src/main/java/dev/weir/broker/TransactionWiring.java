@@ -64,6 +64,7 @@ final class TransactionWiring implements AutoCloseable {
                                 MemoryLimits.transactionShardBytes()),
                         this::sendToParticipants,
                         new TransactionMonitor(dependencies.metrics(), dependencies.problems()));
+        dependencies.resourceUsage().register(coordinator::usage);
         var recipients =
                 new TransactionMessageRouter.Recipients(
                         coordinator::onMessage,

@@ -99,7 +99,8 @@ public final class LocalTransactionService {
                                                         timeoutMs,
                                                         previous,
                                                         owner,
-                                                        describeClient(caller, clientId))))
+                                                        describeClient(caller, clientId),
+                                                        caller.owner())))
                 .thenApply(
                         result ->
                                 TransactionErrors.expect(
@@ -287,9 +288,9 @@ public final class LocalTransactionService {
                                     case TransactionResult.Described(var snapshot)
                                             when mayDescribe(snapshot, caller) ->
                                             details(snapshot, caller);
-                                    case TransactionResult.Overloaded(var resource) ->
+                                    case TransactionResult.Overloaded limit ->
                                             throw new ApiException(
-                                                    TransactionErrors.overloaded(resource));
+                                                    TransactionErrors.overloaded(limit));
                                     default ->
                                             throw new ApiException(
                                                     TransactionErrors.unknownProducer(producerId));

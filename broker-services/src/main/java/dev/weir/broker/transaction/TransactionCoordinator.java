@@ -17,6 +17,8 @@ import dev.weir.broker.transaction.core.TransactionSettings;
 import dev.weir.broker.transaction.core.TransactionShard;
 import dev.weir.broker.transaction.core.TransactionStatistics;
 import dev.weir.broker.transaction.wire.TransactionRecordCodec;
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceUsage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.config.ConfigKeys;
@@ -97,6 +99,9 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
     private final AtomicIntegerArray callCounts =
             new AtomicIntegerArray(TransactionalProducerIds.SHARD_COUNT);
     private volatile @Nullable Running running;
+
+    /// The latest sample of each shard that this node coordinates.
+    private volatile List<ResourceUsage> shardUsage = List.of();
 
     @GuardedBy("this")
     private boolean isClosed;
@@ -197,6 +202,31 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
                                                 each ->
                                                         monitor.onStatistics(
                                                                 each, System.currentTimeMillis())));
+        var _ =
+                current.runtime
+                        .readAll(shard -> List.of(shard.usage()))
+                        .thenAccept(shards -> shards.ifPresent(all -> shardUsage = all));
+    }
+
+    /// Returns the memory of this node's transactional ids and its largest owners, as of the last
+    /// few seconds. An owner's amount includes only the shards in which it is among the largest.
+    public ResourceUsage usage() {
+        var shards = shardUsage;
+        return new ResourceUsage(
+                TransactionShard.RESOURCE,
+                shards.stream().mapToLong(ResourceUsage::usedBytes).sum(),
+                settings.maxShardBytes() * Math.max(1, shards.size()),
+                sum(shards, ResourceUsage::owners).largestOwners(ResourceUsage.MAX_LISTED),
+                sum(shards, ResourceUsage::clientIds).largestClientIds(ResourceUsage.MAX_LISTED));
+    }
+
+    private static FairShare sum(
+            List<ResourceUsage> shards, Function<ResourceUsage, List<FairShare.Holding>> holdings) {
+        var total = new FairShare(Long.MAX_VALUE);
+        for (var shard : shards) {
+            holdings.apply(shard).forEach(each -> total.add(each.owner(), each.amount()));
+        }
+        return total;
     }
 
     private void sendOutbox() {

@@ -91,7 +91,7 @@ public final class TransactionErrors {
                     ApiError.of(
                             ErrorReason.CONCURRENT_TRANSACTIONS,
                             "an earlier transaction of " + name + " is still ending; retry");
-            case TransactionResult.Overloaded(var resource) -> overloaded(resource);
+            case TransactionResult.Overloaded limit -> overloaded(limit);
             case TransactionResult.Initialized _,
                     TransactionResult.Done _,
                     TransactionResult.Ended _,
@@ -100,12 +100,13 @@ public final class TransactionErrors {
         };
     }
 
-    static ApiError overloaded(String resource) {
+    static ApiError overloaded(TransactionResult.Overloaded limit) {
         return ApiError.of(
                 ErrorReason.NODE_OVERLOADED,
                 "the transaction coordinator has reached a limit ("
-                        + resource
-                        + "); retry, and see 'weir cluster health'");
+                        + limit.resource()
+                        + "); "
+                        + limit.remedy());
     }
 
     static ApiError unknown(String transactionalId) {

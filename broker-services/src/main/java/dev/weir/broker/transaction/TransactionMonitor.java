@@ -79,12 +79,13 @@ public final class TransactionMonitor {
     public void onStatistics(TransactionStatistics statistics, long wallMs) {
         latest = statistics;
         if (statistics.isFull()) {
+            var owner = MessageSanitizer.message(statistics.refusedOwner().orElseThrow().toString());
             problems.raise(
                     new NodeProblem(
                             HealthCode.TRANSACTIONAL_IDS_AT_LIMIT,
                             Severity.DEGRADED,
-                            "the transaction coordinator holds %d transactional ids, and has no memory for new ones"
-                                    .formatted(statistics.idCount()),
+                            "the transaction coordinator holds %d transactional ids, and has no memory for new ones of %s"
+                                    .formatted(statistics.idCount(), owner),
                             "Find the application that creates them with 'weir transaction list',"
                                     + " and make it reuse its ids. Otherwise lower"
                                     + " transactional.id.expiration.ms, or increase WEIR_HEAP."));

@@ -14,6 +14,7 @@ import dev.weir.broker.transaction.core.TransactionResult;
 import dev.weir.broker.transaction.core.TransactionSettings;
 import dev.weir.broker.transaction.core.TransactionShard;
 import dev.weir.broker.transaction.core.TransactionStatistics;
+import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.TopicCreated;
@@ -119,12 +120,14 @@ class TransactionCoordinatorTest {
             var monitor = new TransactionMonitor(metrics, problems);
             var openSinceZero =
                     TransactionStatistics.EMPTY.plus(
-                            new TransactionStatistics(5, 1, 0, 0, 100, true));
+                            new TransactionStatistics(
+                                    5, 1, 0, 0, 100, Optional.of(ResourceOwner.user("flink"))));
 
             monitor.onStatistics(openSinceZero, TransactionMonitor.LONG_OPEN_MS - 1);
             assertThat(problems.current())
                     .extracting(NodeProblem::code)
                     .containsExactly(HealthCode.TRANSACTIONAL_IDS_AT_LIMIT);
+            assertThat(problems.current().toString()).contains("user \"flink\"");
             assertThat(metrics.scrape())
                     .contains(
                             "weir_transaction_coordinated_ids 5.0",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.OutcomeRun;
 import dev.weir.replica.core.ParticipantRegistration;
@@ -67,12 +68,16 @@ final class ParticipantSet {
         return List.copyOf(participants.keySet());
     }
 
-    /// Returns whether `count` more participants fit the limits of the id and the shard.
-    boolean hasCapacityFor(int count) {
-        long neededBytes = context.usedBytes() + (long) PARTICIPANT_BYTES * count;
+    /// Returns whether `count` more participants fit the limit of the id and its owner's share.
+    boolean hasCapacityFor(int count, ResourceOwner owner) {
         return count == 0
-                || (participants.size() + count <= TransactionSettings.MAX_PARTICIPANTS
-                        && neededBytes <= context.settings().maxShardBytes());
+                || (!exceedsMaxCount(count)
+                        && context.memory().admitsGrowth(owner, (long) PARTICIPANT_BYTES * count));
+    }
+
+    /// Returns whether `count` more participants exceed the limit of one id.
+    boolean exceedsMaxCount(int count) {
+        return participants.size() + count > TransactionSettings.MAX_PARTICIPANTS;
     }
 
     boolean hasRegistration(TopicIdPartition partition, ParticipantRegistration registration) {

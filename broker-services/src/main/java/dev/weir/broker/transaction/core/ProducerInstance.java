@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.replica.core.ProducerIdentity;
 
 import java.util.Optional;
@@ -14,9 +15,22 @@ import java.util.UUID;
 ///   client. The open transaction is aborted when that incarnation ends
 /// @param client a description of the client, such as its id and host, for error messages
 /// @param startedMs when the instance took the id, in milliseconds since the Unix epoch
+/// @param resourceOwner pays for the memory of the transactional id and its participants
 public record ProducerInstance(
         ProducerIdentity firstIdentity,
         int timeoutMs,
         Optional<UUID> owner,
         String client,
-        long startedMs) {}
+        long startedMs,
+        ResourceOwner resourceOwner) {
+
+    /// Creates an instance without a known resource owner.
+    public ProducerInstance(
+            ProducerIdentity firstIdentity,
+            int timeoutMs,
+            Optional<UUID> owner,
+            String client,
+            long startedMs) {
+        this(firstIdentity, timeoutMs, owner, client, startedMs, ResourceOwner.UNKNOWN);
+    }
+}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
@@ -30,14 +31,35 @@ public sealed interface TransactionEvent {
     ///   new instance, which fences the current one
     /// @param owner see [ProducerInstance]
     /// @param client see [ProducerInstance]
+    /// @param resourceOwner pays for a new id. It takes over an existing one if its share has room
     record Init(
             long callId,
             String transactionalId,
             int timeoutMs,
             Optional<ProducerIdentity> previous,
             Optional<UUID> owner,
-            String client)
-            implements Request {}
+            String client,
+            ResourceOwner resourceOwner)
+            implements Request {
+
+        /// Creates the request of a caller without a known resource owner.
+        public Init(
+                long callId,
+                String transactionalId,
+                int timeoutMs,
+                Optional<ProducerIdentity> previous,
+                Optional<UUID> owner,
+                String client) {
+            this(
+                    callId,
+                    transactionalId,
+                    timeoutMs,
+                    previous,
+                    owner,
+                    client,
+                    ResourceOwner.UNKNOWN);
+        }
+    }
 
     /// Adds participants to the transaction of a legacy client, and opens it if necessary. A new
     /// transaction waits briefly until the outcome of the previous one is acknowledged.

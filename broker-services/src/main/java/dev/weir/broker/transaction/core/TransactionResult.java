@@ -37,7 +37,14 @@ public sealed interface TransactionResult {
     /// The request exceeds a limit and had no effect.
     ///
     /// @param resource the exhausted resource, for error messages
-    record Overloaded(String resource) implements TransactionResult {}
+    /// @param remedy what to do about it, for error messages
+    record Overloaded(String resource, String remedy) implements TransactionResult {
+
+        /// Creates the result for a limit that is normally reached only briefly.
+        public Overloaded(String resource) {
+            this(resource, "retry, and see 'weir cluster health'");
+        }
+    }
 
     /// The state of a transactional id.
     record Described(TransactionSnapshot snapshot) implements TransactionResult {}

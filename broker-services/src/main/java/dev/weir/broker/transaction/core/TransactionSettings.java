@@ -9,8 +9,8 @@ import dev.weir.broker.security.core.TransactionalIds;
 ///   which a transactional id is deleted
 /// @param maxEpoch the highest epoch that is assigned before the producer id changes; from 1 to
 ///   [#MAX_EPOCH]
-/// @param maxShardBytes the estimated heap usage of one shard above which it refuses new
-///   participants. New ids may fill three quarters of it
+/// @param maxShardBytes the limit on the estimated heap usage of one shard, which the owners of its
+///   ids share; at least 1
 public record TransactionSettings(long idExpirationMs, short maxEpoch, long maxShardBytes) {
     /// Leaves one epoch for the marker of the last transaction.
     public static final short MAX_EPOCH = Short.MAX_VALUE - 1;
@@ -20,8 +20,8 @@ public record TransactionSettings(long idExpirationMs, short maxEpoch, long maxS
 
     private static final long GENERATED_ID_EXPIRATION_MS = 10 * 60_000;
 
-    /// The expiration in a shard that uses half of its memory. Applications such as Flink take a
-    /// new id for each transaction, and would otherwise lock out all new ids for days.
+    /// The expiration for the largest owner in a shard that uses half of its memory. Applications
+    /// such as Flink take a new id for each transaction, and would otherwise be refused for days.
     static final long LOW_MEMORY_EXPIRATION_MS = 60 * 60_000;
 
     private static final long MAX_EXPIRY_SCAN_INTERVAL_MS = 60_000;
@@ -31,12 +31,10 @@ public record TransactionSettings(long idExpirationMs, short maxEpoch, long maxS
         return Math.min(MAX_EXPIRY_SCAN_INTERVAL_MS, idExpirationMs);
     }
 
-    /// @param usedBytes the estimated heap usage of the shard
-    long expirationMsOf(String transactionalId, long usedBytes) {
+    /// @param isEarly whether the id expires early to free memory
+    long expirationMsOf(String transactionalId, boolean isEarly) {
         long expirationMs =
-                usedBytes >= maxShardBytes / 2
-                        ? Math.min(LOW_MEMORY_EXPIRATION_MS, idExpirationMs)
-                        : idExpirationMs;
+                isEarly ? Math.min(LOW_MEMORY_EXPIRATION_MS, idExpirationMs) : idExpirationMs;
         return TransactionalIds.groupOf(transactionalId).isPresent()
                 ? Math.min(GENERATED_ID_EXPIRATION_MS, expirationMs)
                 : expirationMs;

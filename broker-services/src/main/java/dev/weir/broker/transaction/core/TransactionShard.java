@@ -3,6 +3,8 @@ package dev.weir.broker.transaction.core;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.common.ResourceOwner;
+import dev.weir.common.ResourceUsage;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.ParticipantRegistration;
@@ -35,11 +37,15 @@ import java.util.stream.Collectors;
 public final class TransactionShard
         implements CoordinatorShard<TransactionEvent, TransactionEffect, TransactionRecord> {
 
+    /// The name of this resource in a [ResourceUsage].
+    public static final String RESOURCE = "transactional-ids";
+
     /// A transactional id, and the values under which it is currently indexed.
     private static final class Entry {
         final TransactionalIdCoordinator coordinator;
         long deadlineMs = Long.MAX_VALUE;
         long sizeBytes;
+        ResourceOwner owner = ResourceOwner.UNKNOWN;
         Set<Long> producerIds = Set.of();
 
         Entry(TransactionalIdCoordinator coordinator) {
@@ -154,12 +160,19 @@ public final class TransactionShard
             context.respond(request.callId(), new TransactionResult.UnknownProducer());
         } else if (!(request instanceof TransactionEvent.Init init)) {
             context.respondProven(request.callId(), new TransactionResult.UnknownProducer());
-        } else if (isFull()) {
-            context.respond(
-                    init.callId(),
-                    new TransactionResult.Overloaded("memory for transactional ids"));
         } else {
+            create(init);
+        }
+    }
+
+    private void create(TransactionEvent.Init init) {
+        var owner = init.resourceOwner();
+        long bytes =
+                TransactionalIdCoordinator.baseBytes(init.transactionalId(), init.client(), owner);
+        if (context.memory().admitsNewId(owner, bytes)) {
             add(TransactionalIdCoordinator.create(init, context));
+        } else {
+            context.respond(init.callId(), context.memory().refusal(owner));
         }
     }
 
@@ -213,19 +226,22 @@ public final class TransactionShard
         if (time.mayExpire() && time.nowMs() >= nextExpiryScanMs) {
             // Half the interval, so that a periodic tick that comes slightly early is not skipped.
             nextExpiryScanMs = time.nowMs() + context.settings().expiryScanIntervalMs() / 2;
-            List.copyOf(byTransactionalId.values()).forEach(this::deleteIfExpired);
+            var expiresEarly = context.memory().expiresEarly();
+            for (var entry : List.copyOf(byTransactionalId.values())) {
+                deleteIfExpired(entry, expiresEarly.test(entry.owner));
+            }
         }
     }
 
-    private void deleteIfExpired(Entry entry) {
-        if (!entry.coordinator.deleteIfExpired()) {
+    private void deleteIfExpired(Entry entry, boolean isEarly) {
+        if (!entry.coordinator.deleteIfExpired(isEarly)) {
             reindex(entry);
             return;
         }
         byTransactionalId.remove(entry.transactionalId());
         byDeadline.remove(entry);
         entry.producerIds.forEach(byProducerId::remove);
-        context.addUsedBytes(-entry.sizeBytes);
+        context.memory().add(entry.owner, -entry.sizeBytes);
     }
 
     @Override
@@ -279,17 +295,17 @@ public final class TransactionShard
                 endingCount,
                 oldestOpenSinceMs,
                 usedBytes(),
-                isFull());
+                context.memory().refusedOwner());
     }
 
-    private boolean isFull() {
-        long maxBytes = context.settings().maxShardBytes();
-        return context.usedBytes() >= maxBytes - maxBytes / 4;
+    /// Returns the estimated heap usage and its largest owners.
+    public ResourceUsage usage() {
+        return context.memory().usage();
     }
 
     /// Returns the estimated heap usage, in bytes.
     public long usedBytes() {
-        return context.usedBytes();
+        return context.memory().usedBytes();
     }
 
     private void add(TransactionalIdCoordinator coordinator) {
@@ -313,7 +329,14 @@ public final class TransactionShard
             }
         }
         long sizeBytes = entry.coordinator.sizeBytes();
-        context.addUsedBytes(sizeBytes - entry.sizeBytes);
+        var owner = entry.coordinator.resourceOwner();
+        if (owner.equals(entry.owner)) {
+            context.memory().add(owner, sizeBytes - entry.sizeBytes);
+        } else {
+            context.memory().add(entry.owner, -entry.sizeBytes);
+            context.memory().add(owner, sizeBytes);
+            entry.owner = owner;
+        }
         entry.sizeBytes = sizeBytes;
 
         var producerIds = entry.coordinator.state().producerIds();

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
+import dev.weir.common.ResourceOwner;
+
+import java.util.Optional;
+
 /// The totals over the transactional ids of one or more shards.
 ///
 /// @param openCount the ids with a transaction that the coordinator knows to be open
@@ -8,18 +12,18 @@ package dev.weir.broker.transaction.core;
 /// @param oldestOpenSinceMs when the oldest open transaction began, in milliseconds since the Unix
 ///   epoch; [Long#MAX_VALUE] if none is open
 /// @param usedBytes the estimated heap usage
-/// @param isFull whether a shard refuses new ids
+/// @param refusedOwner an owner that has used up its share of a shard, if there is one
 public record TransactionStatistics(
         int idCount,
         int openCount,
         int endingCount,
         long oldestOpenSinceMs,
         long usedBytes,
-        boolean isFull) {
+        Optional<ResourceOwner> refusedOwner) {
 
     /// The totals of no shard.
     public static final TransactionStatistics EMPTY =
-            new TransactionStatistics(0, 0, 0, Long.MAX_VALUE, 0, false);
+            new TransactionStatistics(0, 0, 0, Long.MAX_VALUE, 0, Optional.empty());
 
     /// Returns the totals of both.
     public TransactionStatistics plus(TransactionStatistics other) {
@@ -29,7 +33,12 @@ public record TransactionStatistics(
                 endingCount + other.endingCount,
                 Math.min(oldestOpenSinceMs, other.oldestOpenSinceMs),
                 usedBytes + other.usedBytes,
-                isFull || other.isFull);
+                refusedOwner.or(other::refusedOwner));
+    }
+
+    /// Returns whether a shard refuses the new ids of some owner.
+    public boolean isFull() {
+        return refusedOwner.isPresent();
     }
 
     /// Returns the age of the oldest open transaction at `wallMs`, or 0 if none is open.

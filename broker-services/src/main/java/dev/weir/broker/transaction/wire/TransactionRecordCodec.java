@@ -14,6 +14,7 @@ import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.transaction.core.ProducerInstance;
 import dev.weir.broker.transaction.core.TransactionRecord;
 import dev.weir.broker.transaction.core.TransactionState;
+import dev.weir.common.ResourceOwner;
 
 import org.jspecify.annotations.Nullable;
 
@@ -119,6 +120,7 @@ public final class TransactionRecordCodec implements CoordinatorRecordCodec<Tran
                 .setOwner(instance.owner().map(TopicRefs::bytes).orElse(ByteString.EMPTY))
                 .setClient(instance.client())
                 .setStartedMs(instance.startedMs())
+                .setResourceOwner(instance.resourceOwner().encode())
                 .build();
     }
 
@@ -161,7 +163,8 @@ public final class TransactionRecordCodec implements CoordinatorRecordCodec<Tran
                         ? Optional.empty()
                         : Optional.of(TopicRefs.id(value.getOwner())),
                 value.getClient(),
-                value.getStartedMs());
+                value.getStartedMs(),
+                ResourceOwner.decode(value.getResourceOwner()));
     }
 
     private static TransactionState.Phase phase(TransactionStateValue value)

@@ -9,6 +9,7 @@ import dev.weir.broker.coordinator.CoordinatorRecordCodec;
 import dev.weir.broker.transaction.core.ProducerInstance;
 import dev.weir.broker.transaction.core.TransactionRecord;
 import dev.weir.broker.transaction.core.TransactionState;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.OutcomeRun;
 import dev.weir.replica.core.ParticipantRegistration;
@@ -57,7 +58,13 @@ class TransactionCodecsTest {
                                 new TransactionRecord.Removed(
                                         new TransactionRecord.StateKey("id"))));
         var owned =
-                new ProducerInstance(identity(12), 13, Optional.of(new UUID(14, 15)), "anna", 16);
+                new ProducerInstance(
+                        identity(12),
+                        13,
+                        Optional.of(new UUID(14, 15)),
+                        "anna",
+                        16,
+                        ResourceOwner.user("anna"));
         var unowned = new ProducerInstance(identity(0), 1, Optional.empty(), "", 0);
         var lastEnd = Optional.of(new TransactionState.LastEnd(identity(17), true, identity(18)));
         for (var phase : TransactionState.Phase.values()) {

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.transaction.core;
+
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
+import dev.weir.common.ResourceUsage;
+
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/// Divides the memory of one [TransactionShard] among the owners of its transactional ids.
+///
+/// Each shard has its own [FairShare], because a client can choose ids that all belong to one
+/// shard. Not thread-safe: used only on the coordinator thread.
+final class ShardMemory {
+
+    /// At least the size of a new id with the longest name, client and owner.
+    private static final int MAX_NEW_ID_BYTES = 4_500;
+
+    private final FairShare share;
+
+    ShardMemory(long limitBytes) {
+        share = new FairShare(limitBytes);
+    }
+
+    long usedBytes() {
+        return share.used();
+    }
+
+    /// @param bytes negative to release
+    void add(ResourceOwner owner, long bytes) {
+        if (bytes != 0) {
+            share.add(owner, bytes);
+        }
+    }
+
+    boolean admitsNewId(ResourceOwner owner, long bytes) {
+        return share.admitsNewItem(owner, bytes);
+    }
+
+    boolean admitsGrowth(ResourceOwner owner, long bytes) {
+        return share.admits(owner, bytes);
+    }
+
+    /// Returns the owner of an existing id after `caller` has initialized it. This never fails. If
+    /// a caller could take over ids beyond its share, two users could together fill the shard.
+    ResourceOwner nextOwner(ResourceOwner current, ResourceOwner caller, long bytes) {
+        return share.admitsNewItem(caller, bytes) ? caller : current;
+    }
+
+    /// Returns the result of a request that the owner's share has no room for.
+    TransactionResult.Overloaded refusal(ResourceOwner owner) {
+        return new TransactionResult.Overloaded(
+                "memory for transactional ids in one partition of __transaction_state: "
+                        + share.describe(owner, "bytes"),
+                "reuse transactional ids, lower transactional.id.expiration.ms, or increase"
+                        + " WEIR_HEAP");
+    }
+
+    /// Returns the largest owner if it may be refused a new id.
+    Optional<ResourceOwner> refusedOwner() {
+        return Stream.concat(share.largestOwners(1).stream(), share.largestClientIds(1).stream())
+                .map(FairShare.Holding::owner)
+                .filter(owner -> !share.admitsNewItem(owner, MAX_NEW_ID_BYTES))
+                .findFirst();
+    }
+
+    /// Returns a test for the owners whose idle ids expire early, for one scan of the ids.
+    ///
+    /// While half of the memory is in use, these are the ids of the largest user or address. If one
+    /// client id holds most of that address's memory, its other clients are spared.
+    Predicate<ResourceOwner> expiresEarly() {
+        if (!isLow()) {
+            return _ -> false;
+        }
+        var largest = share.largestOwners(1).getFirst();
+        var client =
+                share.largestClientIds(1).stream()
+                        .filter(each -> each.amount() > largest.amount() / 2)
+                        .map(FairShare.Holding::owner)
+                        .filter(owner -> owner.withoutClientId().equals(largest.owner()))
+                        .findFirst();
+        return owner ->
+                isLow()
+                        && owner.withoutClientId().equals(largest.owner())
+                        && client.map(owner::equals).orElse(true);
+    }
+
+    private boolean isLow() {
+        return share.used() >= Math.ceilDiv(share.limit(), 2);
+    }
+
+    ResourceUsage usage() {
+        return ResourceUsage.of(TransactionShard.RESOURCE, share);
+    }
+}
