@@ -154,7 +154,7 @@ final class ComponentConfigs {
                         controller.maxWaitingCommands(),
                         controller.defaultPartitions(),
                         controller.maxPartitionsPerBatch(),
-                        controller.maxReplicasPerBroker()));
+                        MemoryLimits.maxReplicas()));
     }
 
     static ControllerCommand.RegisterBroker registration(

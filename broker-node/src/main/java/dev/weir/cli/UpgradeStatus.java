@@ -173,6 +173,8 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
                     "partition reassignment, balancing and decommissioning";
             case FeatureLevelSet.SECURITY_LEVEL -> "users, ACLs and quotas";
             case FeatureLevelSet.TRANSACTIONS_LEVEL -> "transactions";
+            case FeatureLevelSet.CLIENT_ISOLATION_LEVEL ->
+                    "topic owners, blocking users, request quotas and narrower permissions";
             default -> "the features that the changelog lists for it";
         };
     }

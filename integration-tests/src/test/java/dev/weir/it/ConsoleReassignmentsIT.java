@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.TopicDescription;
+import dev.weir.metadata.record.FeatureLevelSet;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -137,7 +138,8 @@ class ConsoleReassignmentsIT {
                         "weir_cluster_reassignment_blocked_partitions 0.0",
                         "weir_cluster_under_replicated_partitions 0.0",
                         "weir_cluster_health_status 0.0",
-                        "weir_metadata_feature_level 5.0");
+                        "weir_metadata_feature_level "
+                                + (double) FeatureLevelSet.MAX_WEIR_VERSION_LEVEL);
     }
 
     @Test

@@ -155,7 +155,11 @@ final class ImageBuilder {
         topics =
                 topics.plus(
                         created.topicId(),
-                        new TopicImage(created.topicId(), created.name(), TreePVector.empty()));
+                        new TopicImage(
+                                created.topicId(),
+                                created.name(),
+                                TreePVector.empty(),
+                                created.owner()));
         topicNames = topicNames.plus(created.name(), created.topicId());
         createdTopics.add(created.topicId());
     }
@@ -188,7 +192,7 @@ final class ImageBuilder {
         var partitions = topic.partitions().plus(created.state());
         topics =
                 topics.plus(
-                        topic.topicId(), new TopicImage(topic.topicId(), topic.name(), partitions));
+                        topic.topicId(), topic.withPartitions(partitions));
         partitionCount++;
         onPartitionChanged(
                 new TopicIdPartition(created.topicId(), created.partition()), created.state());
@@ -248,7 +252,7 @@ final class ImageBuilder {
         var partitions = topic.partitions().with(partition.partition(), state);
         topics =
                 topics.plus(
-                        topic.topicId(), new TopicImage(topic.topicId(), topic.name(), partitions));
+                        topic.topicId(), topic.withPartitions(partitions));
         onPartitionChanged(partition, state);
     }
 

@@ -60,7 +60,7 @@ final class ImageRecordGenerator {
     }
 
     private static void addTopic(TopicImage topic, List<MetadataRecord> records) {
-        records.add(new TopicCreated(topic.topicId(), topic.name()));
+        records.add(new TopicCreated(topic.topicId(), topic.name(), topic.owner()));
         for (var partition = 0; partition < topic.partitions().size(); partition++) {
             records.add(
                     new PartitionCreated(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.record.PartitionState;
 
 import org.pcollections.PVector;
@@ -11,4 +12,20 @@ import java.util.UUID;
 ///
 /// @param topicId a random id that is never reused
 /// @param partitions the partition states, indexed by partition number
-public record TopicImage(UUID topicId, String name, PVector<PartitionState> partitions) {}
+/// @param owner pays for the topic's replicas
+public record TopicImage(
+        UUID topicId, String name, PVector<PartitionState> partitions, ResourceOwner owner) {
+
+    TopicImage withPartitions(PVector<PartitionState> next) {
+        return new TopicImage(topicId, name, next, owner);
+    }
+
+    /// Returns the number of this topic's replicas on a node, counting reassignments as complete.
+    public int replicaCountOn(int nodeId) {
+        int count = 0;
+        for (var partition : partitions) {
+            count += partition.finalReplicas().contains(nodeId) ? 1 : 0;
+        }
+        return count;
+    }
+}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.common.TopicNameValidator;
 
 import java.util.UUID;
@@ -9,7 +10,10 @@ import java.util.UUID;
 /// the same batch, starting at index 0.
 ///
 /// @param topicId a random id that is never reused
-public record TopicCreated(UUID topicId, String name) implements MetadataRecord {
+/// @param owner pays for the topic's replicas; [ResourceOwner#UNKNOWN] below
+///   [FeatureLevelSet#CLIENT_ISOLATION_LEVEL]
+public record TopicCreated(UUID topicId, String name, ResourceOwner owner)
+        implements MetadataRecord {
 
     /// Rejects names that [TopicNameValidator] does not accept.
     public TopicCreated {
@@ -17,5 +21,10 @@ public record TopicCreated(UUID topicId, String name) implements MetadataRecord 
         if (error.isPresent()) {
             throw new IllegalArgumentException(error.get());
         }
+    }
+
+    /// Creates the record of a topic without a known owner.
+    public TopicCreated(UUID topicId, String name) {
+        this(topicId, name, ResourceOwner.UNKNOWN);
     }
 }

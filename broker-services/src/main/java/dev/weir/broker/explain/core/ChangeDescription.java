@@ -16,6 +16,7 @@ import dev.weir.metadata.record.BrokerShutdownStarted;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.ConfigRemoved;
 import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.ControllerActivated;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.DirectoryRestored;
 import dev.weir.metadata.record.FeatureLevelSet;
@@ -24,7 +25,9 @@ import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
+import dev.weir.metadata.record.ReplicaDirectoryChanged;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
@@ -82,9 +85,21 @@ public record ChangeDescription(
                     case RecordsDeleted each -> new ConfigScope.Topic(each.topicId());
                     case ConfigSet each -> each.scope();
                     case ConfigRemoved each -> each.scope();
-                    // Other records name only nodes, or are ACLs and quotas, which the cluster
-                    // owns.
-                    default -> new ConfigScope.Cluster();
+                    case ReplicaDirectoryChanged each -> new ConfigScope.Topic(each.topicId());
+                    // These name only nodes, or are ACLs and quotas, which the cluster owns.
+                    case ControllerActivated _,
+                            FeatureLevelSet _,
+                            BrokerRegistered _,
+                            BrokerFenced _,
+                            BrokerUnfenced _,
+                            BrokerShutdownStarted _,
+                            BrokerRemoved _,
+                            BrokerMembershipChanged _,
+                            DirectoryFailed _,
+                            DirectoryRestored _,
+                            ProducerIdsAllocated _,
+                            SecurityRecord _ ->
+                            new ConfigScope.Cluster();
                 };
         return switch (scope) {
             case ConfigScope.Topic(var id) ->
@@ -108,7 +123,7 @@ public record ChangeDescription(
                         .findFirst()
                         .orElse(records.getFirst());
         return switch (first) {
-            case TopicCreated(var id, var name) ->
+            case TopicCreated(var id, var name, _) ->
                     change.after()
                             .topics()
                             .topic(id)
@@ -186,8 +201,18 @@ public record ChangeDescription(
                                                 + (changeAuthor.host().isEmpty()
                                                         ? "an unknown address"
                                                         : changeAuthor.host())
-                                        : changeAuthor.principal())
+                                        : principal(changeAuthor))
                 .orElse("The cluster");
+    }
+
+    private static String principal(MetadataChangeAuthor author) {
+        var name = author.principal();
+        return switch (author.kind()) {
+            case SUPER_USER -> "Super user " + name;
+            // A user may be named "Super user admin" or "The cluster".
+            case USER -> FindingText.shellQuote(name);
+            case NODE, UNKNOWN -> name;
+        };
     }
 
     private static String describeSize(TopicImage topic) {

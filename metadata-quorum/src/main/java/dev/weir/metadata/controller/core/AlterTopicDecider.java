@@ -64,6 +64,11 @@ final class AlterTopicDecider {
         if (total > count && added.isEmpty()) {
             return CreateTopicDecider.rejectLimitExceeded(context.settings());
         }
+        var aboveShare =
+                ReplicaShareValidator.validate(command.requester(), topic.owner(), added, context);
+        if (aboveShare.isPresent()) {
+            return aboveShare.get();
+        }
         var records =
                 new ArrayList<MetadataRecord>(
                         AlterConfigsDecider.records(scope, command.changes(), context));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.config.TopicReplicationConfig;
@@ -10,6 +11,7 @@ import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -98,8 +100,16 @@ final class CreateTopicDecider {
         if (states.isEmpty()) {
             return rejectLimitExceeded(context.settings());
         }
+        var owner =
+                context.image().featureLevel() >= FeatureLevelSet.CLIENT_ISOLATION_LEVEL
+                        ? command.owner()
+                        : ResourceOwner.UNKNOWN;
+        var rejection = ReplicaShareValidator.validate(owner, owner, states, context);
+        if (rejection.isPresent()) {
+            return rejection.get();
+        }
         var records = new ArrayList<MetadataRecord>();
-        records.add(new TopicCreated(command.topicId(), command.name()));
+        records.add(new TopicCreated(command.topicId(), command.name(), owner));
         records.addAll(partitionRecords(command.topicId(), 0, states));
         var scope = new ConfigScope.Topic(command.topicId());
         command.configs().forEach((key, value) -> records.add(new ConfigSet(scope, key, value)));
@@ -177,7 +187,11 @@ final class CreateTopicDecider {
                         + settings.maxPartitionsPerBatch()
                         + " partitions, and a broker can hold at most "
                         + settings.maxReplicasPerBroker()
-                        + " replicas");
+                        + " replicas"
+                        + (settings.maxReplicasPerBroker()
+                                        < ControllerSettings.DEFAULT.maxReplicasPerBroker()
+                                ? " with this heap size (WEIR_HEAP)"
+                                : ""));
     }
 
     private static CommandResult result(TopicImage topic) {

@@ -5,6 +5,7 @@ import static dev.weir.metadata.codec.MetadataProtoConverter.bytes;
 import static dev.weir.metadata.codec.MetadataProtoConverter.id;
 import static dev.weir.metadata.codec.MetadataProtoConverter.proto;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.core.ControllerCommand;
@@ -38,6 +39,7 @@ final class TopicCommandCodec {
                         .putAllConfigs(command.configs())
                         .setValidateOnly(command.validateOnly())
                         .setInternal(command.isInternal())
+                        .setOwner(command.owner().encode())
                         .addAllReplicaAssignment(encodeAssignment(command.replicaAssignment()));
         command.partitions().ifPresent(message::setPartitions);
         command.replicationFactor().ifPresent(message::setReplicationFactor);
@@ -53,7 +55,8 @@ final class TopicCommandCodec {
                 new TreeMap<>(message.getConfigsMap()),
                 message.getValidateOnly(),
                 message.getInternal(),
-                decodeAssignment(message.getReplicaAssignmentList()));
+                decodeAssignment(message.getReplicaAssignmentList()),
+                ResourceOwner.decode(message.getOwner()));
     }
 
     static TopicRef topic(ControllerCommand.TopicRef topic) {
@@ -79,6 +82,7 @@ final class TopicCommandCodec {
         var message =
                 AlterTopic.newBuilder()
                         .setTopic(topic(command.topic()))
+                        .setRequester(command.requester().encode())
                         .addAllReplicaAssignment(encodeAssignment(command.replicaAssignment()))
                         .addAllChanges(changes(command.changes()))
                         .setValidateOnly(command.validateOnly());
@@ -92,7 +96,8 @@ final class TopicCommandCodec {
                 optional(message.hasTotalPartitions(), message.getTotalPartitions()),
                 changes(message.getChangesList()),
                 message.getValidateOnly(),
-                decodeAssignment(message.getReplicaAssignmentList()));
+                decodeAssignment(message.getReplicaAssignmentList()),
+                ResourceOwner.decode(message.getRequester()));
     }
 
     private static List<AssignedReplicas> encodeAssignment(List<List<Integer>> assignment) {

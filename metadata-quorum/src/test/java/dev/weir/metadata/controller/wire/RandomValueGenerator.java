@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller.wire;
 
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.PartitionState;
@@ -74,6 +75,15 @@ final class RandomValueGenerator {
         }
         if (raw == String.class) {
             return "text-é-" + random.nextInt();
+        }
+        if (raw == ResourceOwner.class) {
+            var name = (String) value(String.class);
+            return any(
+                    List.of(
+                            ResourceOwner.user(name),
+                            ResourceOwner.address("::1", name),
+                            ResourceOwner.SYSTEM,
+                            ResourceOwner.UNKNOWN));
         }
         if (raw == UUID.class) {
             return new UUID(random.nextLong(), random.nextLong());

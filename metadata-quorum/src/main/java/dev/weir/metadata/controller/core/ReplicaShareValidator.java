@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/// Rejects new partitions that would give one user more than its [FairShare] of a broker's
+/// replicas. The share applies to each broker, because a client can choose the brokers, and one
+/// full broker prevents all new partitions.
+///
+/// Only users are limited. Super users, nodes and the clients of a cluster without authentication
+/// may create replicas up to the limit.
+final class ReplicaShareValidator {
+
+    private ReplicaShareValidator() {}
+
+    /// Returns a rejection unless `added` fits the shares of both the requester and the topic's
+    /// owner. The owner pays for the replicas. Its share applies even if it is a super user, or the
+    /// requester could use up the limit by enlarging that super user's topics.
+    static Optional<ControllerDecision> validate(
+            ResourceOwner requester,
+            ResourceOwner topicOwner,
+            List<PartitionState> added,
+            DecisionContext context) {
+        if (requester.kind() != ResourceOwner.Kind.USER) {
+            return Optional.empty();
+        }
+        var addedByNode = new TreeMap<Integer, Integer>();
+        for (var state : added) {
+            state.replicas().forEach(node -> addedByNode.merge(node, 1, Integer::sum));
+        }
+        var owner = limited(topicOwner);
+        var payers = owner.equals(requester) ? List.of(owner) : List.of(requester, owner);
+        for (var entry : addedByNode.entrySet()) {
+            var share = shareOf(entry.getKey(), payers, context);
+            for (var payer : payers) {
+                if (!share.admits(payer, entry.getValue())) {
+                    return Optional.of(reject(entry.getKey(), entry.getValue(), share, payer));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /// Treats all topics that no user has created as those of one ordinary owner.
+    private static ResourceOwner limited(ResourceOwner owner) {
+        return owner.kind() == ResourceOwner.Kind.USER ? owner : ResourceOwner.UNKNOWN;
+    }
+
+    /// Counts a broker's replicas. Only those of `payers` are counted separately.
+    private static FairShare shareOf(
+            int nodeId, List<ResourceOwner> payers, DecisionContext context) {
+        var held = new long[payers.size()];
+        long others = 0;
+        for (var topic : context.image().topics().all()) {
+            int payer = payers.indexOf(limited(topic.owner()));
+            if (payer >= 0) {
+                held[payer] += topic.replicaCountOn(nodeId);
+            } else {
+                others += topic.replicaCountOn(nodeId);
+            }
+        }
+        var share = new FairShare(context.settings().maxReplicasPerBroker());
+        share.add(ResourceOwner.SYSTEM, others);
+        for (int i = 0; i < held.length; i++) {
+            share.add(payers.get(i), held[i]);
+        }
+        return share;
+    }
+
+    private static ControllerDecision reject(
+            int nodeId, int count, FairShare share, ResourceOwner payer) {
+        var name =
+                payer.kind() == ResourceOwner.Kind.USER
+                        ? payer.toString()
+                        : "the topics that no user owns";
+        return ControllerDecision.reject(
+                CommandRejection.Code.LIMIT_EXCEEDED,
+                "partition limit exceeded: %d more replicas on node %d do not fit the share of %s, with %d of the %d replicas there (limit %d); delete unused topics, use fewer partitions, or ask a super user"
+                        .formatted(
+                                count,
+                                nodeId,
+                                name,
+                                share.usedBy(payer),
+                                share.used(),
+                                share.limit()));
+    }
+}
