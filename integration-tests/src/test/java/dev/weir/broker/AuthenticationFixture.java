@@ -104,9 +104,17 @@ public final class AuthenticationFixture implements AutoCloseable {
         return new AuthenticationFixture(directory, 1, _ -> overrides);
     }
 
-    /// Starts several nodes. Clients connect to the first one by default.
+    /// Starts several nodes with a console. Clients connect to the first one by default.
     public static AuthenticationFixture startNodes(Path directory, int count) throws Exception {
-        return new AuthenticationFixture(directory, count, _ -> Map.of());
+        return new AuthenticationFixture(
+                directory,
+                count,
+                _ ->
+                        Map.of(
+                                "console.enable",
+                                "true",
+                                "console.address",
+                                "127.0.0.1:" + FreePorts.next()));
     }
 
     /// Starts three nodes. Clients connect to the first one, which is a Kafka gateway.

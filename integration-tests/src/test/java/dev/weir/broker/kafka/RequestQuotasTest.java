@@ -16,6 +16,10 @@ import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.cli.CliRunResult;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -179,6 +183,32 @@ class RequestQuotasTest {
                                 .build());
 
         assertThat(Duration.ofNanos(System.nanoTime() - startNs)).isGreaterThan(MIN_DELAY);
+    }
+
+    @Test
+    @Tag("long")
+    void requestPercentageAppliesToAnOpenStream() throws Exception {
+        weir("topic create stream");
+        var record = ProducerRecord.ofUtf8("stream", "value");
+        try (var client = WeirClient.connect(ConnectionConfig.of(node.address()));
+                var producer = client.producer(ProducerConfig.DEFAULT)) {
+            producer.send(record).get();
+            weir("quota set --default-user --request-percentage 0.000001");
+            long startNs = System.nanoTime();
+
+            // The stream had already requested its next message.
+            for (int i = 0; i < 3; i++) {
+                producer.send(record).get();
+            }
+
+            assertThat(Duration.ofNanos(System.nanoTime() - startNs)).isGreaterThan(MIN_DELAY);
+            var removal =
+                    QuotaAlteration.newBuilder()
+                            .setEntity(QuotaEntity.newBuilder().setDefaultUser(true))
+                            .addRemove("request_percentage");
+            client.admin().security().alterQuotas(List.of(removal.build()));
+            assertThat(producer.send(record).get().offset()).isEqualTo(4);
+        }
     }
 
     @Test
