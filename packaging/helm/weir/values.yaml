@@ -20,6 +20,8 @@ tls:
 
 # Keys of docs/reference/configuration.md, such as "num.partitions: 6". $(WEIR_NODE_ID) is replaced in values.
 config: {}
+# Keys whose values are read from existing secrets, such as "schema.registry.url: {name: registry, key: url}".
+secretConfig: {}
 # Additional environment variables in the format of a pod, for example from secrets.
 env: []
 
@@ -40,6 +42,13 @@ resources:
 service:
   type: ClusterIP
   annotations: {}
+
+# Closes the quorum and internal ports to everything but the nodes.
+networkPolicy:
+  enabled: true
+  # The sources that may reach the client port and the metrics port, as NetworkPolicy peers. An empty list allows all.
+  clientsFrom: []
+  metricsFrom: []
 
 # With OnDelete, you replace the pods yourself after a change.
 updateStrategy: RollingUpdate

@@ -2,6 +2,11 @@
 {{- fail (printf "replicas=%v is less than initialVoters=%v: raise replicas, or set initialVoters=1" .Values.replicas .Values.initialVoters) }}
 {{- end }}
 {{- $config := include "weir.config" . | fromYaml }}
+{{- range $key, $value := $config }}
+{{- if regexMatch "://[^/]*@" (toString $value) }}
+{{- fail (printf "config.%s contains credentials, which everyone who can read the pod would see: use secretConfig" $key) }}
+{{- end }}
+{{- end }}
 {{- $scheme := regexMatch "true|metrics" (get $config "insecure.listeners") | ternary "HTTP" "HTTPS" }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -54,8 +59,15 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
             {{- range $key, $value := $config }}
+            {{- if not (hasKey $.Values.secretConfig $key) }}
             - name: WEIR_{{ $key | upper | replace "." "_" }}
               value: {{ $value | quote }}
+            {{- end }}
+            {{- end }}
+            {{- range $key, $reference := .Values.secretConfig }}
+            - name: WEIR_{{ $key | upper | replace "." "_" }}
+              valueFrom:
+                secretKeyRef: {{ toJson $reference }}
             {{- end }}
           ports:
             - {name: client, containerPort: 9400}

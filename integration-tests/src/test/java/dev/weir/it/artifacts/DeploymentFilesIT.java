@@ -55,6 +55,16 @@ class DeploymentFilesIT {
     }
 
     @Test
+    void chartHasANetworkPolicyAndReadsSecretValuesFromSecrets() {
+        var values =
+                "{\"secretConfig\": {\"schema.registry.url\": {\"name\": \"r\", \"key\": \"url\"}}}";
+
+        assertThat(render(values))
+                .contains("kind: NetworkPolicy")
+                .containsPattern("WEIR_SCHEMA_REGISTRY_URL\\s+valueFrom:\\s+secretKeyRef:");
+    }
+
+    @Test
     void composeFileConfiguresThreeNodesOfThisVersion() throws IOException {
         var json =
                 ShellCommand.run(

@@ -1,0 +1,23 @@
+{{- if .Values.networkPolicy.enabled }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "weir.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels: {{- include "weir.selectorLabels" . | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    # The nodes reach each other on every port. Nobody else reaches the quorum and internal ports.
+    - from:
+        - podSelector:
+            matchLabels: {{- include "weir.selectorLabels" . | nindent 14 }}
+    # An empty list of sources allows all.
+    - from: {{ toJson .Values.networkPolicy.clientsFrom }}
+      ports:
+        - {port: 9400}
+    - from: {{ toJson .Values.networkPolicy.metricsFrom }}
+      ports:
+        - {port: 9403}
+{{- end }}
