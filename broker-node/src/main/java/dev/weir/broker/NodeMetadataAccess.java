@@ -211,7 +211,15 @@ final class NodeMetadataAccess implements AutoCloseable {
         return tlsMonitor
                 .failure()
                 .or(roles.formation()::blocker)
-                .or(() -> quorum().flatMap(MetadataQuorum::admissionBlocker));
+                .or(() -> quorum().flatMap(this::admissionBlocker));
+    }
+
+    /// Every user receives this text, and the description of a divergence names topics.
+    private Optional<String> admissionBlocker(MetadataQuorum quorum) {
+        var blocker = quorum.admissionBlocker();
+        return hasTls() && !quorum.divergences().isEmpty()
+                ? Optional.of("the metadata logs have diverged; see this node's log")
+                : blocker;
     }
 
     /// Returns whether this process has already logged that its disk is an older copy.

@@ -53,7 +53,7 @@ public final class NodeReadiness {
                                             .get()
                                             .map(
                                                     cause ->
-                                                            "the node cannot finish starting: "
+                                                            "the node is still starting: "
                                                                     + cause)
                                             .orElse("the node is starting; retry shortly")));
             case READY -> Optional.empty();

@@ -70,6 +70,10 @@ public final class VoterAdmissionGate implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VoterAdmissionGate.class);
 
+    /// The time after a start in which it is normal that other voters have not reached this one.
+    private static final long START_PERIOD_NANOS = 15_000_000_000L;
+
+    private final long createdAtNanos = System.nanoTime();
     private final String self;
     private final UUID clusterId;
     private final UUID start = UUID.randomUUID();
@@ -587,7 +591,12 @@ public final class VoterAdmissionGate implements AutoCloseable {
                 .map(found -> found + ". " + DIVERGENCE_REMEDY)
                 .or(duplicates::blocker)
                 .or(() -> discarded.blocker(callers.keySet()))
-                .or(() -> admission.blocker().map(VoterAdmissionMessages::blocker));
+                .or(() -> admission.blocker().map(this::describeBlocker));
+    }
+
+    private String describeBlocker(VoterAdmission.Blocker blocker) {
+        return VoterAdmissionMessages.blocker(
+                blocker, System.nanoTime() - createdAtNanos < START_PERIOD_NANOS);
     }
 
     /// Returns the detector of other processes with this node id.

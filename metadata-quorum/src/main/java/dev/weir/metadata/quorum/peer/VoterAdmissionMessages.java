@@ -63,7 +63,8 @@ final class VoterAdmissionMessages {
         return names.isEmpty() ? "none" : String.join(", ", names);
     }
 
-    static String blocker(Blocker blocker) {
+    /// @param hasJustStarted whether the other voters may not have tried to reach this process yet
+    static String blocker(Blocker blocker, boolean hasJustStarted) {
         return switch (blocker) {
             case Blocker.Stale(var awaited) when awaited.isEmpty() ->
                     "this voter's disk is stale, and it is catching up with the other voters";
@@ -72,6 +73,8 @@ final class VoterAdmissionMessages {
                             + nodes(awaited)
                             + ", which may have newer metadata; see 'A voter has a stale disk' in"
                             + " docs/guides/runbook.md";
+            case Blocker.NotReached(var voters) when hasJustStarted ->
+                    "waiting for " + nodes(voters) + " to connect to this voter";
             case Blocker.NotReached(var voters) ->
                     "this process does not vote, because "
                             + nodes(voters)
