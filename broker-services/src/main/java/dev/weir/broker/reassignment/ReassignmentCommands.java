@@ -30,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.regex.Pattern;
 import java.util.stream.Gatherers;
 
 /// Sends the controller commands of one request. Stages complete on `executor`, with the metadata
@@ -43,9 +42,6 @@ record ReassignmentCommands(
         Executor executor,
         Optional<RequestContext> caller,
         Visibility visibility) {
-    /// Matches the places where the controller's rejections name a topic or a partition.
-    private static final Pattern NAME =
-            Pattern.compile("topic '([^']+)'|(?<=reassign |reassignment of )(\\S+)-\\d+(?=:)");
 
     /// Returns metadata that includes every change that was committed before this call. A plan from
     /// older metadata could undo a reassignment that another node has just started.
@@ -145,29 +141,25 @@ record ReassignmentCommands(
                 .exceptionally(
                         failure -> {
                             if (Failures.unwrap(failure) instanceof ApiException rejection) {
-                                var error = rejection.error();
-                                var message = withoutHiddenTopics(error.message());
-                                throw message.equals(error.message())
-                                        ? rejection
-                                        : new ApiException(ApiError.of(error.reason(), message));
+                                throw withoutHiddenTopics(rejection);
                             }
                             throw new CompletionException(Failures.unwrap(failure));
                         })
                 .thenApplyAsync(CommittedCommandResult::metadataOffset, executor);
     }
 
-    /// Removes the names of hidden topics from a rejection. The controller does not know which
-    /// topics the caller may describe.
-    String withoutHiddenTopics(String message) {
-        return NAME.matcher(message)
-                .replaceAll(
-                        match -> {
-                            boolean isTopic = match.group(1) != null;
-                            var placeholder =
-                                    isTopic ? "a hidden topic" : Visibility.HIDDEN_PARTITION;
-                            return visibility.topics().test(match.group(isTopic ? 1 : 2))
-                                    ? "$0"
-                                    : placeholder;
-                        });
+    /// Any text from the controller may name any topic, so a caller from whom some are hidden
+    /// receives only the reason.
+    private ApiException withoutHiddenTopics(ApiException rejection) {
+        if (visibility.showsEveryTopic(submitter.metadata().image())) {
+            return rejection;
+        }
+        var reason = rejection.error().reason();
+        return new ApiException(
+                ApiError.of(
+                        reason,
+                        reason.description()
+                                + " The details are shown only to users who may describe all"
+                                + " topics."));
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.admin.CommandSubmitter;
 import dev.weir.broker.admin.StubMetadataSource;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
@@ -13,12 +14,7 @@ import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments;
-import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.FeatureLevelSet;
-import dev.weir.metadata.record.MetadataRecord;
-import dev.weir.metadata.record.PartitionCreated;
-import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 
 import org.junit.jupiter.api.Test;
@@ -98,25 +94,38 @@ class ReassignmentCommandsBatchTest {
 
     @Test
     void rejectionsDoNotNameHiddenTopics() {
-        var visibility = new Visibility("open"::equals, _ -> true);
-        var commands = new ReassignmentCommands(null, Runnable::run, Optional.empty(), visibility);
-        var records = new ArrayList<MetadataRecord>();
-        var state = PartitionState.builder(List.of(1), List.of(new UUID(9, 1))).build();
-        var id = new TopicIdPartition(new UUID(4, 4), 0);
-        records.add(new TopicCreated(id.topicId(), "secret-1"));
-        records.add(new PartitionCreated(id.topicId(), 0, state));
-        records.add(
-                new FeatureLevelSet(
-                        FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.REASSIGNMENT_LEVEL));
-        var rejection =
-                ReassignmentValidator.validate(ClusterImage.EMPTY.with(records), id, List.of(7))
-                        .orElseThrow();
+        var image = ClusterImage.EMPTY.with(List.of(new TopicCreated(new UUID(4, 4), "secret-1")));
+        var hidesOne = new Visibility(name -> !name.equals("secret-1"), _ -> true);
 
-        assertThat(commands.withoutHiddenTopics(rejection.message()))
-                .startsWith("cannot reassign a hidden partition: there is no node 7");
-        assertThat(commands.withoutHiddenTopics("cannot cancel the reassignment of secret-0: why"))
-                .isEqualTo("cannot cancel the reassignment of a hidden partition: why");
-        assertThat(commands.withoutHiddenTopics("of topic 'secret' and topic 'open'"))
-                .isEqualTo("of a hidden topic and topic 'open'");
+        assertThat(rejection(image, Visibility.ALL)).isEqualTo("any wording about secret-1");
+        assertThat(rejection(image, hidesOne)).doesNotContain("secret").contains("all topics");
+        // The controller may know a topic that this node does not.
+        assertThat(rejection(ClusterImage.EMPTY, new Visibility("open"::equals, _ -> true)))
+                .doesNotContain("secret");
+    }
+
+    private static String rejection(ClusterImage image, Visibility visibility) {
+        var rejection =
+                new CommandRejection(
+                        CommandRejection.Code.INVALID_REPLICA_ASSIGNMENT,
+                        "any wording about secret-1");
+        var controller =
+                new StubMetadataSource(image) {
+                    @Override
+                    public CompletionStage<CommandOutcome> submit(
+                            ControllerCommand command, Duration timeout) {
+                        return CompletableFuture.completedStage(
+                                new CommandOutcome.Rejected(rejection, 0));
+                    }
+                };
+        return new ReassignmentCommands(
+                        new CommandSubmitter(controller, new AppliedOffsetTracker()),
+                        Runnable::run,
+                        Optional.empty(),
+                        visibility)
+                .changeMembership(1, ControllerCommand.MembershipChange.START_DECOMMISSION, true)
+                .handle((_, failure) -> Failures.toError("the test", failure).message())
+                .toCompletableFuture()
+                .join();
     }
 }

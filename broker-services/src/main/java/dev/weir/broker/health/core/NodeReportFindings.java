@@ -4,13 +4,13 @@ package dev.weir.broker.health.core;
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.health.core.ClusterFinding.Subject;
 import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.status.core.NodeDiagnostics.FailingRequests;
 import dev.weir.broker.status.core.NodeDiagnostics.ReplicaFault;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.broker.status.core.NodeReport.Directory;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -61,23 +61,21 @@ final class NodeReportFindings {
                             problem.severity(),
                             true,
                             subject,
-                            node + ": " + withoutHiddenTopics(problem.message()),
+                            node + ": " + visibleMessage(problem),
                             FindingText.sentence(problem.remedy()),
                             "",
                             0));
         }
     }
 
-    /// Drops the lists of topics that end the message about diverged metadata if they name a hidden
-    /// topic. Nodes report that message as text.
-    private String withoutHiddenTopics(String message) {
-        var parts = List.of(message.split("\\. Topics only on node \\d+: ", -1));
-        boolean isVisible =
-                parts.stream()
-                        .skip(1)
-                        .flatMap(list -> Arrays.stream(list.split(", | and \\d+ more")))
-                        .allMatch(facts.visibility().topics());
-        return isVisible ? message : parts.getFirst();
+    /// Returns the message of a problem, unless it may name a topic that is hidden.
+    private String visibleMessage(NodeProblem problem) {
+        if (!problem.mayNameTopics() || facts.visibility().showsEveryTopic(facts.image())) {
+            return problem.message();
+        }
+        return problem.code() == HealthCode.METADATA_DIVERGED
+                ? "the metadata logs have diverged"
+                : "the details are shown only to users who may describe all topics";
     }
 
     private void addDelays() {

@@ -9,4 +9,11 @@ package dev.weir.broker.problem.core;
 ///
 /// @param message what is wrong, on one line; shown after "Node N: "
 /// @param remedy what the operator should do, in complete sentences on one line
-public record NodeProblem(HealthCode code, Severity severity, String message, String remedy) {}
+public record NodeProblem(HealthCode code, Severity severity, String message, String remedy) {
+
+    /// Returns whether the message may name topics, so that only a caller who may describe all of
+    /// them sees it. The messages of other codes, and all remedies, must not name a client's topic.
+    public boolean mayNameTopics() {
+        return code == HealthCode.METADATA_DIVERGED || code == HealthCode.OTHER;
+    }
+}

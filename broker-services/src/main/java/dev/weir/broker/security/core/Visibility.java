@@ -19,6 +19,17 @@ public record Visibility(Predicate<String> topics, Predicate<String> groups) {
     /// Stands for the name of a hidden topic's partition in a message.
     public static final String HIDDEN_PARTITION = "a hidden partition";
 
+    /// The argument for which `topics` tells whether topics of any name are visible. It is not a
+    /// valid topic name.
+    public static final String EVERY_TOPIC = "*";
+
+    /// Returns whether no topic is hidden, including those that are not in `image`. Only then may
+    /// the caller see text that was written without regard to its visibility.
+    public boolean showsEveryTopic(ClusterImage image) {
+        return topics.test(EVERY_TOPIC)
+                && image.topics().all().stream().allMatch(topic -> topics.test(topic.name()));
+    }
+
     /// Returns whether the topic with this id is in `image` and is hidden.
     public boolean hides(ClusterImage image, UUID topicId) {
         return image.topics()

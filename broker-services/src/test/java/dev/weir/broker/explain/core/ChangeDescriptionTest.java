@@ -49,6 +49,21 @@ class ChangeDescriptionTest {
     }
 
     @Test
+    void distinguishesSuperUserFromUsersWithSimilarNames() {
+        assertThat(deletionBy("admin", MetadataChangeAuthor.Kind.SUPER_USER))
+                .isEqualTo("Super user admin deleted topic t");
+        assertThat(deletionBy("admin", MetadataChangeAuthor.Kind.USER))
+                .isEqualTo("admin deleted topic t");
+        assertThat(deletionBy("Super user admin", MetadataChangeAuthor.Kind.USER))
+                .isEqualTo("'Super user admin' deleted topic t");
+    }
+
+    private String deletionBy(String name, MetadataChangeAuthor.Kind kind) {
+        var author = new MetadataChangeAuthor(name, "10.0.9.14", "grpc", kind);
+        return describe(Optional.of(author), new TopicDeleted(PartitionScenario.TOPIC)).text();
+    }
+
+    @Test
     void identifiesAnonymousAuthorByAddress() {
         var anonymous = new MetadataChangeAuthor("anonymous", "10.0.9.14", "console");
 

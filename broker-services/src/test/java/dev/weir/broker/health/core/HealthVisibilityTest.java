@@ -118,7 +118,16 @@ class HealthVisibilityTest {
                                         HealthCode.METADATA_DIVERGED,
                                         new Visibility(name -> !name.equals("t"), _ -> true))
                                 .title())
-                .isEqualTo("Node 1: the logs have diverged");
+                .isEqualTo("Node 1: the metadata logs have diverged");
+    }
+
+    @Test
+    void problemOfAnUnknownKindIsWithheldWhateverItsWording() {
+        cluster.node(1)
+                .problems
+                .add(new NodeProblem(HealthCode.OTHER, Severity.DEGRADED, "t is odd", "See"));
+
+        assertThat(withheld(HealthCode.OTHER, NO_TOPICS).title()).contains("all topics");
     }
 
     @Test
