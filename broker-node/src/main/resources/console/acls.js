@@ -6,10 +6,21 @@ import { plural, shellQuote } from "./format.js";
 
 // The operations that requests can require, by resource type.
 const OPERATIONS = {
-  TOPIC: ["READ", "WRITE", "DESCRIBE", "CREATE", "DELETE", "ALTER", "DESCRIBE_CONFIGS", "ALTER_CONFIGS", "ALL"],
-  GROUP: ["READ", "DESCRIBE", "DELETE", "DESCRIBE_CONFIGS", "ALTER_CONFIGS", "ALL"],
-  CLUSTER: ["DESCRIBE", "ALTER", "CREATE", "DESCRIBE_CONFIGS", "ALTER_CONFIGS", "IDEMPOTENT_WRITE", "ALL"],
-  TRANSACTIONAL_ID: ["WRITE", "DESCRIBE", "ALL"],
+  TOPIC: [
+    "READ",
+    "WRITE",
+    "DESCRIBE",
+    "CREATE",
+    "DELETE",
+    "ALTER",
+    "DESCRIBE_CONFIGS",
+    "ALTER_CONFIGS",
+    "ALL",
+    "GRANT",
+  ],
+  GROUP: ["READ", "DESCRIBE", "DELETE", "DESCRIBE_CONFIGS", "ALTER_CONFIGS", "ALL", "GRANT"],
+  CLUSTER: ["DESCRIBE", "ALTER", "CREATE", "DESCRIBE_CONFIGS", "ALTER_CONFIGS", "IDEMPOTENT_WRITE", "ALL", "OPERATE"],
+  TRANSACTIONAL_ID: ["WRITE", "DESCRIBE", "ALL", "GRANT"],
 };
 
 const typeText = type => type.toLowerCase().replace("_", " ");

@@ -63,6 +63,17 @@ final class AuthorizationWiring {
         }
 
         @Override
+        public boolean allowsEveryTopic(RequestContext caller, Operation operation) {
+            return additional.allowsEveryTopic(caller, operation)
+                    && acls.allowsEveryTopic(caller, operation);
+        }
+
+        @Override
+        public boolean isTrusted(RequestContext caller) {
+            return acls.isTrusted(caller);
+        }
+
+        @Override
         public Object permissionsVersion(RequestContext caller) {
             return acls.permissionsVersion(caller);
         }

@@ -93,6 +93,8 @@ final class AclCommand extends Subcommand.Group {
                 "  weir acl grant alice --read 'orders*' --write payments --group 'app*'",
                 "  weir acl grant alice --operation create,delete --topic 'alice-*'",
                 "  weir acl grant monitor --operation describe --cluster --topic '*' --group '*'",
+                "  weir acl grant ops --role operator",
+                "  weir acl grant lead --role owner --topic 'team-*' --group 'team-*'",
                 "  weir acl grant '*' --read announcements --host 10.0.0.7"
             })
     static final class Grant extends Create {
@@ -233,7 +235,8 @@ final class AclCommand extends Subcommand.Group {
 
         private static boolean includes(AclBinding acl, AclBinding revoked) {
             return AclText.covers(acl, revoked)
-                    && (acl.getOperation() == AclOperation.ACL_OPERATION_ALL
+                    && ((acl.getOperation() == AclOperation.ACL_OPERATION_ALL
+                                    && revoked.getOperation() != AclOperation.ACL_OPERATION_GRANT)
                             || acl.getOperation() == revoked.getOperation())
                     && (revoked.getHost().isEmpty()
                             || acl.getHost().equals(Acl.WILDCARD)

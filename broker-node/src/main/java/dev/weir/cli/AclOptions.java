@@ -7,6 +7,8 @@ import dev.weir.api.v1.AclPermission;
 import dev.weir.api.v1.AclResourceType;
 import dev.weir.metadata.security.Acl;
 
+import org.jspecify.annotations.Nullable;
+
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -28,15 +30,16 @@ import java.util.stream.Stream;
 final class AclOptions {
     private static final Set<AclOperation> TOPIC_OPERATIONS =
             operations(
-                    "all read write create delete alter describe describe-configs alter-configs");
+                    "all read write create delete alter describe describe-configs alter-configs"
+                            + " grant");
     private static final Set<AclOperation> GROUP_OPERATIONS =
-            operations("all read delete describe describe-configs alter-configs");
+            operations("all read delete describe describe-configs alter-configs grant");
     private static final Set<AclOperation> CLUSTER_OPERATIONS =
             operations(
                     "all create alter describe cluster-action describe-configs alter-configs"
-                            + " idempotent-write");
+                            + " idempotent-write operate");
     private static final Set<AclOperation> TRANSACTION_OPERATIONS =
-            operations("all write describe two-phase-commit");
+            operations("all write describe two-phase-commit grant");
 
     @Parameters(
             index = "0",
@@ -71,10 +74,21 @@ final class AclOptions {
             description =
                     "An operation on --topic, --group, --transactional-id or --cluster: read,"
                             + " write, create, delete, alter, describe, describe-configs,"
-                            + " alter-configs, cluster-action, idempotent-write or all.")
+                            + " alter-configs, cluster-action, idempotent-write or all; and"
+                            + " operate or grant, which all does not allow.")
     private List<AclOperation> operations = List.of();
 
-    @Option(names = "--topic", paramLabel = "TOPIC", description = "A topic for --operation.")
+    @Option(
+            names = "--role",
+            paramLabel = "ROLE",
+            description =
+                    "A set of ACLs. 'operator' operates and monitors the cluster, without access to"
+                            + " records or the right to change users and ACLs. 'owner' has all"
+                            + " operations on each --topic, --group and --transactional-id, and"
+                            + " manages their ACLs.")
+    private @Nullable String role;
+
+    @Option(names = "--topic", paramLabel = "TOPIC", description = "A topic for --operation or --role.")
     private List<String> topics = List.of();
 
     @Option(
@@ -128,6 +142,7 @@ final class AclOptions {
     /// Returns whether any option names a resource, an operation or a host.
     boolean hasSelection() {
         return isCluster
+                || role != null
                 || Stream.of(
                                 readTopics,
                                 writeTopics,
@@ -150,7 +165,15 @@ final class AclOptions {
             // An unset shell variable must not become a filter that matches everything.
             throw invalid("a name or host is empty; use '*' for all");
         }
-        var named = operations.isEmpty() ? withImpliedOperations() : withExplicitOperations();
+        List<AclBinding> named;
+        if (role != null) {
+            named = ofRole(role);
+        } else {
+            named =
+                    operations.isEmpty()
+                            ? withImpliedOperations()
+                            : withExplicitOperations(operations);
+        }
         if (named.isEmpty()) {
             throw invalid("specify --read, --write or --group, or --operation with a resource");
         }
@@ -197,7 +220,35 @@ final class AclOptions {
         return acls;
     }
 
-    private List<AclBinding> withExplicitOperations() {
+    private List<AclBinding> ofRole(String name) {
+        if (isCluster || !operations.isEmpty() || !readTopics.isEmpty() || !writeTopics.isEmpty()) {
+            throw invalid("--role cannot be combined with --read, --write, --operation or --cluster");
+        }
+        boolean hasResources =
+                !topics.isEmpty() || !groups.isEmpty() || !transactionalIds.isEmpty();
+        if (name.equals("owner") && hasResources) {
+            return withExplicitOperations(
+                    List.of(AclOperation.ACL_OPERATION_ALL, AclOperation.ACL_OPERATION_GRANT));
+        }
+        if (!name.equals("operator") || hasResources) {
+            throw invalid(
+                    "specify '--role operator' without a resource, or '--role owner' with --topic,"
+                            + " --group or --transactional-id");
+        }
+        var acls = new ArrayList<AclBinding>();
+        var cluster = AclResourceType.ACL_RESOURCE_TYPE_CLUSTER;
+        add(acls, cluster, List.of(Acl.CLUSTER_NAME), AclOperation.ACL_OPERATION_OPERATE);
+        add(acls, cluster, List.of(Acl.CLUSTER_NAME), AclOperation.ACL_OPERATION_DESCRIBE_CONFIGS);
+        for (var type :
+                List.of(
+                        AclResourceType.ACL_RESOURCE_TYPE_TOPIC,
+                        AclResourceType.ACL_RESOURCE_TYPE_GROUP)) {
+            add(acls, type, List.of(Acl.WILDCARD), AclOperation.ACL_OPERATION_DESCRIBE);
+        }
+        return acls;
+    }
+
+    private List<AclBinding> withExplicitOperations(List<AclOperation> named) {
         if (!readTopics.isEmpty() || !writeTopics.isEmpty()) {
             throw invalid(
                     "--read and --write cannot be combined with --operation; use --topic, or two"
@@ -205,7 +256,7 @@ final class AclOptions {
         }
         var cluster = isCluster ? List.of(Acl.CLUSTER_NAME) : List.<String>of();
         var acls = new ArrayList<AclBinding>();
-        for (var operation : operations) {
+        for (var operation : named) {
             requireApplicable(operation, topics, TOPIC_OPERATIONS, "--topic");
             requireApplicable(operation, groups, GROUP_OPERATIONS, "--group");
             requireApplicable(

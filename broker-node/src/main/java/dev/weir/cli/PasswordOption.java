@@ -44,6 +44,13 @@ final class PasswordOption {
         if (file == null && console != null && console.isTerminal()) {
             return prompt(console, user);
         }
+        return readFrom(file);
+    }
+
+    /// Returns the password in a file, or from standard input if `file` is null.
+    ///
+    /// @throws CommandFailedException if it cannot be read
+    static String readFrom(@Nullable Path file) {
         var source = file == null ? "standard input" : file.toString();
         try {
             if (file == null) {

@@ -61,7 +61,7 @@ public final class ClusterAdminService {
     /// @param host the host at which the other voters reach the node
     public CompletionStage<CommittedCommandResult<VotersUpdated>> addVoter(
             int nodeId, UUID directoryId, String host, int port, RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        access.requireOperate(caller);
         if (host.isBlank() || host.length() > MAX_HOST_LENGTH) {
             throw new ApiException(
                     ApiError.badField(
@@ -81,7 +81,7 @@ public final class ClusterAdminService {
     /// Removes the voter with the given node ID and metadata directory ID from the quorum.
     public CompletionStage<CommittedCommandResult<VotersUpdated>> removeVoter(
             int nodeId, UUID directoryId, RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        access.requireOperate(caller);
         requireNodeId(nodeId);
         var command = new ControllerCommand.RemoveVoter(nodeId, directoryId);
         return submitter.submit(command, VotersUpdated.class, caller);
@@ -90,7 +90,7 @@ public final class ClusterAdminService {
     /// Unregisters a broker that has been shut down permanently and is not a voter.
     public CompletionStage<CommittedCommandResult<Done>> removeBroker(
             int nodeId, RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        access.requireOperate(caller);
         requireNodeId(nodeId);
         // The quorum would keep counting the node, and tolerate one failure less.
         if (metadata.status().voters().stream().anyMatch(voter -> voter.nodeId() == nodeId)) {
@@ -107,7 +107,7 @@ public final class ClusterAdminService {
     /// and changes nothing.
     public CompletionStage<CommittedCommandResult<Done>> finalizeUpgrade(
             int level, boolean validateOnly, RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        access.requireOperate(caller);
         var image = metadata.image();
         if (level < image.featureLevel()) {
             throw new ApiException(
@@ -140,7 +140,7 @@ public final class ClusterAdminService {
             Optional<List<RequestedPartition>> requested,
             ElectionKind kind,
             RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        access.requireOperate(caller);
         if (requested.isEmpty() && kind == ElectionKind.UNCLEAN) {
             throw new ApiException(
                     ApiError.badField(

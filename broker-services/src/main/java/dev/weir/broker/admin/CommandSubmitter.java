@@ -6,11 +6,13 @@ import dev.weir.broker.error.ControllerErrors;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 
 import org.jspecify.annotations.Nullable;
@@ -76,15 +78,25 @@ public record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker app
 
     /// Attaches the caller as the author of the change. Voter changes have no author, because they
     /// are not metadata records.
-    private static ControllerCommand withAuthor(ControllerCommand command, RequestContext caller) {
+    private ControllerCommand withAuthor(ControllerCommand command, RequestContext caller) {
         if (command instanceof ControllerCommand.VoterCommand) {
             return command;
         }
 
+        var kind =
+                switch (caller.principal()) {
+                    case Principal.User _ -> MetadataChangeAuthor.Kind.USER;
+                    case Principal.SuperUser _ -> MetadataChangeAuthor.Kind.SUPER_USER;
+                    case Principal.Node _ -> MetadataChangeAuthor.Kind.NODE;
+                };
+        // An older controller rejects a command with a field that it does not know.
+        if (metadata.image().featureLevel() < FeatureLevelSet.CLIENT_ISOLATION_LEVEL) {
+            kind = MetadataChangeAuthor.Kind.UNKNOWN;
+        }
         return new ControllerCommand.Attributed(
                 command,
                 new MetadataChangeAuthor(
-                        caller.principal().name(), caller.host(), caller.protocol()));
+                        caller.principal().name(), caller.host(), caller.protocol(), kind));
     }
 
     /// A committed change is reported as successful even if this node is slow to apply it.

@@ -12,6 +12,7 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.GroupIdValidator;
+import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.CommandResult.Done;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
@@ -19,6 +20,7 @@ import dev.weir.metadata.image.ClusterImage;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 
@@ -79,7 +81,8 @@ public final class ConfigAdminService {
     }
 
     /// Alters configuration values atomically. Requires `ALTER_CONFIGS` on the topic or group, or
-    /// otherwise on the cluster.
+    /// otherwise on the cluster. For [operational][ConfigKeys#isOperational] keys, `OPERATE` on the
+    /// cluster is enough.
     ///
     /// @param values the new values by key; an empty value removes the resource's override
     /// @param validateOnly whether to validate the change without applying it
@@ -88,15 +91,24 @@ public final class ConfigAdminService {
             SortedMap<String, Optional<String>> values,
             boolean validateOnly,
             RequestContext caller) {
-        var target = new ControllerCommand.ConfigTarget.OfScope(resolveScope(scope, caller));
+        var target =
+                new ControllerCommand.ConfigTarget.OfScope(
+                        resolveScope(scope, values.keySet(), caller));
         return submitter.submit(
                 new ControllerCommand.AlterConfigs(target, values, validateOnly),
                 Done.class,
                 caller);
     }
 
-    ConfigScope resolveScope(Scope scope, RequestContext caller) {
-        return resolve(metadata.image(), access, scope, caller, Operation.ALTER_CONFIGS);
+    /// Authorizes a change of `keys`.
+    ConfigScope resolveScope(Scope scope, Set<String> keys, RequestContext caller) {
+        boolean isOperation =
+                (scope instanceof Scope.Cluster || scope instanceof Scope.Broker)
+                        && !keys.isEmpty()
+                        && keys.stream().allMatch(ConfigKeys::isOperational)
+                        && access.allows(caller, Operation.OPERATE, new Resource.Cluster());
+        var operation = isOperation ? Operation.OPERATE : Operation.ALTER_CONFIGS;
+        return resolve(metadata.image(), access, scope, caller, operation);
     }
 
     /// Authorizes `operation` on a resource, and checks that a topic or broker exists.

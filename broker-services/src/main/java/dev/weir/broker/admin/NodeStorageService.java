@@ -135,7 +135,11 @@ public record NodeStorageService(
     /// @return fails with `NODE_UNREACHABLE` if the node does not respond or its disk fails
     public CompletableFuture<List<OrphanedPartition>> orphans(
             int node, Set<UUID> topicIds, boolean deletes, RequestContext caller) {
-        access.requireCluster(caller, deletes ? Operation.ALTER : Operation.DESCRIBE);
+        if (deletes) {
+            access.requireOperate(caller);
+        } else {
+            access.requireCluster(caller, Operation.DESCRIBE);
+        }
         if (caller.isForwarded()) {
             return localOrphans(topicIds, deletes, caller);
         }

@@ -94,7 +94,7 @@ public final class RetentionChangeGuard {
             boolean validateOnly,
             boolean allowsDeletion,
             RequestContext caller) {
-        var target = admin.configs().resolveScope(scope, caller);
+        var target = admin.configs().resolveScope(scope, values.keySet(), caller);
         var resolved =
                 target instanceof ConfigScope.Topic(var topicId)
                         ? new ConfigAdminService.Scope.Topic(new RequestedTopic.ById(topicId))

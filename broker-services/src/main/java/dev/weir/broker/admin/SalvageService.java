@@ -155,7 +155,7 @@ public final class SalvageService {
     }
 
     private TopicImage authorize(ClusterImage image, RequestedTopic key, RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        access.requireOperate(caller);
         // Resolve and authorize separately, because internal topics cannot be altered but can be
         // salvaged.
         var topic = access.resolveTopic(image, key, caller, Operation.DESCRIBE);

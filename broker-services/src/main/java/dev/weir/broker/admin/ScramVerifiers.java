@@ -8,6 +8,7 @@ import org.apache.kafka.common.security.scram.internals.ScramFormatter;
 import org.apache.kafka.common.security.scram.internals.ScramMechanism;
 
 import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
 
 /// Computes password verifiers with Kafka's implementation of SCRAM (RFC 5802). Thread-safe.
 final class ScramVerifiers {
@@ -41,6 +42,20 @@ final class ScramVerifiers {
             return verifier(formatter(algorithm), salt, iterations, saltedPassword);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("cannot compute a verifier for " + algorithm, e);
+        }
+    }
+
+    /// Returns whether `verifier` was computed from `password`. Takes milliseconds.
+    ///
+    /// @param password must not be empty
+    static boolean matches(ScramAlgorithm algorithm, ScramVerifier verifier, String password) {
+        try {
+            var formatter = formatter(algorithm);
+            var salted = formatter.saltedPassword(password, verifier.salt(), verifier.iterations());
+            return MessageDigest.isEqual(
+                    formatter.storedKey(formatter.clientKey(salted)), verifier.storedKey());
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("cannot check a verifier for " + algorithm, e);
         }
     }
 

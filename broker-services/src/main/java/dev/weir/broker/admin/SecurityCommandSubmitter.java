@@ -11,6 +11,7 @@ import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.security.AclOperation;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,6 +22,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// Submits the items of a request about users, ACLs or quotas, in as many controller commands as
 /// they need, one after the other. Thread-safe.
@@ -100,6 +102,19 @@ final class SecurityCommandSubmitter {
         var tooLow =
                 FeatureGate.require(
                         image(), FeatureLevelSet.SECURITY_LEVEL, "changing users, ACLs or quotas");
+        if (tooLow.isPresent()) {
+            throw new ApiException(ControllerErrors.of(tooLow.get()));
+        }
+    }
+
+    /// Checks that all nodes know these operations of ACLs or filters.
+    ///
+    /// @throws ApiException `FEATURE_LEVEL_TOO_LOW` if not
+    void requireSupported(Stream<AclOperation> operations) {
+        var image = image();
+        var tooLow =
+                operations.flatMap(each -> FeatureGate.requireForAcl(image, each).stream())
+                        .findFirst();
         if (tooLow.isPresent()) {
             throw new ApiException(ControllerErrors.of(tooLow.get()));
         }

@@ -4,12 +4,18 @@ package dev.weir.broker.admin;
 import dev.weir.broker.admin.SecurityCommandSubmitter.ItemType;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ControllerErrors;
+import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.DeniedResource;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.config.Secret;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
+import dev.weir.metadata.controller.core.FeatureGate;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.security.Acl;
 import dev.weir.metadata.security.ScramAlgorithm;
 import dev.weir.metadata.security.ScramVerifier;
@@ -23,6 +29,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /// Manages the users that log in with a password. Changes require `ALTER` on the cluster and lists
@@ -36,6 +43,12 @@ public final class UserService {
 
     private static final ItemType<UserChange> CHANGES =
             new ItemType<>(SecurityValidator::userChange, (_, _) -> 0, SecurityCommand.MAX_ITEMS);
+
+    /// The minimum time between two checks of a user's password, which limits guessing.
+    private static final long PASSWORD_CHECK_INTERVAL_MS = 1_000;
+
+    /// The monotonic time of each check within that interval, by user.
+    private final Map<String, Long> recentChecks = new ConcurrentHashMap<>();
 
     private final AccessControl access;
     private final SecurityCommandSubmitter commands;
@@ -99,6 +112,61 @@ public final class UserService {
         return storePassword(name, password, UserChange.Kind.REPLACE, caller);
     }
 
+    /// Replaces the caller's own password, which needs no permission. Computes for milliseconds.
+    /// Fails with `ACL_DENIED` unless `name` is the caller and `current` its password, with
+    /// `QUOTA_EXCEEDED` within a second of the user's last attempt, and with `INVALID_REQUEST` if
+    /// another change of the password comes first.
+    public CompletionStage<Long> changeOwnPassword(
+            String name, Secret<String> current, Secret<String> password, RequestContext caller) {
+        var image = commands.image();
+        var stored = image.security().credentialsOf(name);
+        if (!caller.principal().equals(new Principal.User(name)) || stored.isEmpty()) {
+            throw access.deny(
+                    caller, "change a password that is not its own", DeniedResource.USER);
+        }
+        var tooLow =
+                FeatureGate.require(
+                        image,
+                        FeatureLevelSet.CLIENT_ISOLATION_LEVEL,
+                        "changing one's own password");
+        if (tooLow.isPresent()) {
+            throw new ApiException(ControllerErrors.of(tooLow.get()));
+        }
+        requireValid(current.reveal(), "current_password");
+        requireValid(password.reveal(), "password");
+        admitPasswordCheck(name);
+        for (var entry : stored.entrySet()) {
+            if (ScramVerifiers.matches(entry.getKey(), entry.getValue(), current.reveal())) {
+                // The salt keeps this request from undoing a reset by an administrator.
+                var change =
+                        new UserChange(
+                                name,
+                                UserChange.Kind.REPLACE,
+                                verifiersOf(password.reveal()),
+                                new TreeSet<>(),
+                                UserChange.saltOf(entry.getValue()));
+                return commands.submitAll(
+                                List.of(change), CHANGES, SecurityCommand.AlterUsers::new, caller)
+                        .thenApply(ItemOutcomes::requireSuccess);
+            }
+        }
+        throw access.deny(
+                caller,
+                "change its password, because the current password is wrong",
+                DeniedResource.USER);
+    }
+
+    private void admitPasswordCheck(String user) {
+        long nowMs = StreamTimer.nowMs();
+        recentChecks.values().removeIf(atMs -> nowMs - atMs >= PASSWORD_CHECK_INTERVAL_MS);
+        if (recentChecks.putIfAbsent(user, nowMs) != null) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.QUOTA_EXCEEDED,
+                            "a user can try to change its password once per second; retry"));
+        }
+    }
+
     /// Deletes all verifiers of a user, but not its ACLs and quotas. Fails with `UNKNOWN_USER`.
     public CompletionStage<Deleted> delete(String name, RequestContext caller) {
         var outcomes = alter(List.of(UserChange.deletion(name)), caller);
@@ -137,24 +205,32 @@ public final class UserService {
     private CompletionStage<Long> storePassword(
             String name, Secret<String> password, UserChange.Kind kind, RequestContext caller) {
         access.requireCluster(caller, Operation.ALTER);
-        var text = password.reveal();
+        requireValid(password.reveal(), "password");
+        var verifiers = verifiersOf(password.reveal());
+        return alter(List.of(new UserChange(name, kind, verifiers, new TreeSet<>())), caller)
+                .thenApply(ItemOutcomes::requireSuccess);
+    }
+
+    private static void requireValid(String text, String field) {
         if (text.isEmpty()
                 || text.length() > MAX_PASSWORD_LENGTH
                 || text.chars().anyMatch(Character::isISOControl)) {
             throw new ApiException(
                     ApiError.badField(
-                            "password",
+                            field,
                             "must have 1 to "
                                     + MAX_PASSWORD_LENGTH
                                     + " characters, and no control characters such as a line"
                                     + " break"));
         }
+    }
+
+    private static SortedMap<ScramAlgorithm, ScramVerifier> verifiersOf(String text) {
         var verifiers = new TreeMap<ScramAlgorithm, ScramVerifier>();
         for (var algorithm : ScramAlgorithm.values()) {
             verifiers.put(algorithm, ScramVerifiers.ofPassword(algorithm, text));
         }
-        return alter(List.of(new UserChange(name, kind, verifiers, new TreeSet<>())), caller)
-                .thenApply(ItemOutcomes::requireSuccess);
+        return verifiers;
     }
 
     private static UserInfo info(String name, Map<ScramAlgorithm, ScramVerifier> verifiers) {

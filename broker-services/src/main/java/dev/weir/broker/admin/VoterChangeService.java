@@ -6,7 +6,6 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 
 import java.util.Collection;
@@ -51,7 +50,7 @@ public final class VoterChangeService {
     /// Returns the node ids of the voters that the quorum leader has committed, ascending. Fails if
     /// there is no leader, or if a voter change does not end in time.
     public CompletionStage<List<Integer>> committedVoters(RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        access.requireOperate(caller);
         return run(0, caller, VoterChangeOperation::currentNodeIds);
     }
 
@@ -68,7 +67,7 @@ public final class VoterChangeService {
     /// Plans a change to the nodes in `target`, and commits its first `maxSteps` steps.
     public CompletionStage<VoterChangeResult> alterVoters(
             Collection<Integer> target, int maxSteps, RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        access.requireOperate(caller);
         if (target.isEmpty() || target.size() > MAX_VOTERS) {
             throw new ApiException(
                     ApiError.badField(
@@ -92,7 +91,7 @@ public final class VoterChangeService {
     /// step. Other voters stay as they are, even if they are down.
     public CompletionStage<VoterChangeResult> replaceVoter(
             int nodeId, boolean validateOnly, RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        access.requireOperate(caller);
         return run(validateOnly ? 0 : ALL_STEPS, caller, operation -> operation.replace(nodeId));
     }
 

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.audit;
 
+import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.Failures;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.problem.core.Severity;
 import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.security.AuditEvent;
 import dev.weir.broker.security.AuditLog;
@@ -13,6 +17,7 @@ import org.slf4j.LoggerFactory;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
@@ -33,6 +38,9 @@ public final class AuditRecorder implements AuditLog {
     /// normal while nodes start or a leader changes.
     private static final int FAILURES_BEFORE_WARNING = 10;
 
+    /// How long writes must have been failing to be a problem if each failure takes a timeout.
+    private static final long FAILING_MS_BEFORE_PROBLEM = 15_000;
+
     /// The destination of the entries, and the timer that delays writes.
     public record Writer(
             Function<List<AuditEntry>, CompletionStage<Void>> append,
@@ -48,6 +56,8 @@ public final class AuditRecorder implements AuditLog {
     private boolean isScheduled;
     private boolean isWriting;
     private int failures;
+    private long batchTakenAtMs;
+    private String lastFailure = "";
 
     public AuditRecorder(int nodeId) {
         buffer = new AuditBuffer(nodeId);
@@ -70,6 +80,24 @@ public final class AuditRecorder implements AuditLog {
     /// Returns the number of events that were dropped because the buffer was full.
     public long droppedEvents() {
         return dropped.sum();
+    }
+
+    /// Returns a problem while the events cannot be stored.
+    public synchronized Optional<NodeProblem> problem() {
+        if (failures == 0
+                || (failures < FAILURES_BEFORE_WARNING
+                        && StreamTimer.nowMs() - batchTakenAtMs < FAILING_MS_BEFORE_PROBLEM)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new NodeProblem(
+                        HealthCode.AUDIT_LOG_FAILING,
+                        Severity.DEGRADED,
+                        "its logins and denials are not being stored in the audit log ("
+                                + lastFailure
+                                + ")",
+                        "Run 'weir explain partition %s 0', and check that topic's configuration. The node keeps a limited number of events until then."
+                                .formatted(AuditTopic.NAME)));
     }
 
     /// Writes the waiting entries now, and blocks until they are stored or `timeoutMs` has passed.
@@ -122,6 +150,7 @@ public final class AuditRecorder implements AuditLog {
             }
             if (batch.isEmpty()) {
                 batch = buffer.take(AuditTopic.MAX_BATCH_ENTRIES);
+                batchTakenAtMs = StreamTimer.nowMs();
             }
             entries = batch;
             isWriting = true;
@@ -142,6 +171,10 @@ public final class AuditRecorder implements AuditLog {
             schedule(wasFull ? 0 : DELAY_MS);
             return;
         }
+        lastFailure =
+                Failures.unwrap(failure) instanceof ApiException rejection
+                        ? rejection.error().reason().name()
+                        : "see the node's log";
         if (++failures == FAILURES_BEFORE_WARNING) {
             LOG.warn(
                     "Cannot write the audit log, and will keep trying: {}. Run 'weir explain"

@@ -40,10 +40,12 @@ public final class AuditTopic {
 
     private static final long TIMEOUT_MS = 10_000;
 
-    /// An operator may change these like the configuration of any topic.
+    /// Only a super user may change these. `min.insync.replicas` is a majority of up to three
+    /// replicas, whatever the cluster's default is.
     private static final Map<String, String> CONFIGS =
             Map.of(
                     ConfigKeys.CLEANUP_POLICY.name(), "delete",
+                    ConfigKeys.MIN_INSYNC_REPLICAS.name(), "2",
                     ConfigKeys.RETENTION_MS.name(), Long.toString(Duration.ofDays(30).toMillis()),
                     ConfigKeys.RETENTION_BYTES.name(), Long.toString(256L << 20),
                     ConfigKeys.SEGMENT_BYTES.name(), Long.toString(16L << 20),

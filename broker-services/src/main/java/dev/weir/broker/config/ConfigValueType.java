@@ -3,6 +3,8 @@ package dev.weir.broker.config;
 
 import dev.weir.metadata.config.Secret;
 
+import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
+
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,6 +38,7 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
     private static final Pattern KEY_SET_ADDRESS =
             Pattern.compile(
                     "(https://[^/@?#]+|http://(localhost|127\\.0\\.0\\.1|\\[::1])(:[0-9]+)?|file:(//)?)/(?!/)[!-~]*");
+    private static final Pattern FIRST_MAPPING_RULE = Pattern.compile("DEFAULT|RULE:.*/.*/");
     private static final Pattern UUID_TEXT =
             Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
 
@@ -81,6 +84,19 @@ public record ConfigValueType<T>(String name, String range, Function<String, T> 
                                     throw new IllegalArgumentException(
                                             "it is neither true nor false");
                         });
+    }
+
+    static ConfigValueType<String> principalMappingRules() {
+        return new ConfigValueType<>(
+                "string",
+                "`RULE:pattern/replacement/[LU]` or `DEFAULT`, separated by commas",
+                text -> {
+                    if (!FIRST_MAPPING_RULE.matcher(text).lookingAt()) {
+                        throw new IllegalArgumentException("it does not begin with a rule");
+                    }
+                    var _ = SslPrincipalMapper.fromRules(text);
+                    return text;
+                });
     }
 
     static ConfigValueType<HostPort> address() {

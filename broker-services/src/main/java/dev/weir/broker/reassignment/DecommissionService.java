@@ -9,7 +9,6 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.reassignment.ReassignmentService.Cancelled;
 import dev.weir.broker.reassignment.core.DecommissionStatus;
 import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
@@ -150,7 +149,7 @@ public final class DecommissionService {
     }
 
     private ReassignmentCommands authorize(int nodeId, RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        access.requireOperate(caller);
         if (nodeId < 1) {
             throw new ApiException(ApiError.badField("node_id", "must be at least 1"));
         }

@@ -12,10 +12,13 @@ import dev.weir.broker.reassignment.core.ReassignmentPlanner;
 import dev.weir.broker.reassignment.core.ReassignmentReport;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.DeniedResource;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.config.CatchUpThrottleConfig;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.ClusterImage;
@@ -38,9 +41,9 @@ import java.util.concurrent.CompletionStage;
 
 /// Plans, starts, cancels and lists partition reassignments. Stateless and thread-safe.
 ///
-/// Changes require `ALTER` on the cluster, and queries `DESCRIBE`. A change that names a topic also
-/// requires `ALTER` on that topic. Other changes apply to all topics, but their plans, warnings and
-/// errors name only those that the caller may describe.
+/// Changes require `ALTER` or `OPERATE` on the cluster, and queries `DESCRIBE`. A change that names
+/// a topic also requires `DESCRIBE` on that topic. Other changes apply to all topics, but their
+/// plans, warnings and errors name only those that the caller may describe.
 ///
 /// A change completes when the target replicas are committed, not when the data has been copied.
 /// With `validateOnly`, it returns the same plan and changes nothing. A rejected request throws, or
@@ -233,7 +236,12 @@ public final class ReassignmentService {
 
     private CompletionStage<PlacementPlan> planReplicationFactor(
             ClusterImage image, RequestedTopic key, int factor, RequestContext caller) {
-        var topicId = access.resolveTopic(image, key, caller, Operation.DESCRIBE).topicId();
+        var topic = access.resolveTopic(image, key, caller, Operation.DESCRIBE);
+        var topicId = topic.topicId();
+        if (topic.name().equals(TopicNameValidator.AUDIT_TOPIC)) {
+            access.requireSuperUser(
+                    caller, "change the replication factor of the audit log", DeniedResource.TOPIC);
+        }
         requireReplicationFactor(image, factor);
         return collector
                 .collectAll(image, access.visibility(caller))
@@ -317,7 +325,11 @@ public final class ReassignmentService {
             ReassignmentValidator.validate(image, id, List.of())
                     .ifPresentOrElse(
                             rejection ->
-                                    problems.add(commands.withoutHiddenTopics(rejection.message())),
+                                    problems.add(
+                                            commands.visibility().hides(image, id.topicId())
+                                                    ? "cannot cancel the reassignment of "
+                                                            + Visibility.HIDDEN_PARTITION
+                                                    : rejection.message()),
                             () -> cancels.put(id, List.of()));
         }
         var warnings =
@@ -418,7 +430,7 @@ public final class ReassignmentService {
     }
 
     private ReassignmentCommands authorize(RequestContext caller) {
-        access.requireCluster(caller, Operation.ALTER);
+        access.requireOperate(caller);
         return new ReassignmentCommands(
                 submitter, collector.executor(), Optional.of(caller), access.visibility(caller));
     }

@@ -8,9 +8,11 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.reassignment.core.PlacementPlan;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.DeniedResource;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.ClusterImage;
 
@@ -50,7 +52,24 @@ record TargetValidator(ClusterImage image, AccessControl access, RequestContext 
                                     + " is not being reassigned; 'weir cluster reassignments' lists"
                                     + " the partitions that are"));
         }
+        if (topic.name().equals(TopicNameValidator.AUDIT_TOPIC)
+                && !target.isEmpty()
+                && !keepsAvailability(id, target)) {
+            access.requireSuperUser(
+                    caller,
+                    "change the replication factor of the audit log or move it to a node that is"
+                            + " down",
+                    DeniedResource.TOPIC);
+        }
         return id;
+    }
+
+    private boolean keepsAvailability(TopicIdPartition id, List<Integer> target) {
+        var current = image.topics().partition(id).orElseThrow().finalReplicas();
+        return target.size() == current.size()
+                && target.stream()
+                        .filter(node -> !current.contains(node))
+                        .noneMatch(node -> image.brokers().broker(node).orElseThrow().isFenced());
     }
 
     /// Returns a name such as `orders-3`.

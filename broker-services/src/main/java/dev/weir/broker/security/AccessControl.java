@@ -54,6 +54,29 @@ public final class AccessControl {
         require(caller, operation, CLUSTER);
     }
 
+    /// Checks that the caller has `ALTER` or `OPERATE` on the cluster.
+    ///
+    /// @throws ApiException `ACL_DENIED` if not
+    public void requireOperate(RequestContext caller) {
+        if (!allows(caller, Operation.ALTER, CLUSTER)) {
+            requireCluster(caller, Operation.OPERATE);
+        }
+    }
+
+    /// Checks that the caller is a super user, a node, or a client of an open listener.
+    ///
+    /// @param action completes "is not authorized to"
+    /// @throws ApiException `ACL_DENIED` if not
+    public void requireSuperUser(RequestContext caller, String action, DeniedResource resource) {
+        if (!isSuperUser(caller)) {
+            throw deny(caller, action + ", which needs a super user", resource);
+        }
+    }
+
+    private boolean isSuperUser(RequestContext caller) {
+        return !(caller.principal() instanceof Principal.User) || authorizer.isTrusted(caller);
+    }
+
     /// Checks that the caller may perform `operation` on the named topic, which need not exist.
     ///
     /// @throws ApiException `ACL_DENIED` if not
@@ -133,6 +156,9 @@ public final class AccessControl {
     /// @throws ApiException `ACL_DENIED` if not
     public void require(RequestContext caller, Operation operation, Resource resource) {
         if (!allows(caller, operation, resource)) {
+            if (configuresAuditLog(operation, resource)) {
+                requireSuperUser(caller, describe(operation, resource), DeniedResource.TOPIC);
+            }
             throw deny(caller, describe(operation, resource), DeniedResource.of(resource));
         }
     }
@@ -178,7 +204,15 @@ public final class AccessControl {
     /// Returns whether the caller may perform `operation` on `resource`.
     public boolean allows(RequestContext caller, Operation operation, Resource resource) {
         return !(caller.principal() instanceof Principal.User)
-                || authorizer.allows(caller, new Action(operation, resource));
+                || (authorizer.allows(caller, new Action(operation, resource))
+                        && (!configuresAuditLog(operation, resource) || isSuperUser(caller)));
+    }
+
+    /// No ACL allows this, because a topic's configuration can delete or reject all its records.
+    private static boolean configuresAuditLog(Operation operation, Resource resource) {
+        return operation == Operation.ALTER_CONFIGS
+                && resource instanceof Resource.Topic(var name)
+                && name.equals(TopicNameValidator.AUDIT_TOPIC);
     }
 
     /// Returns whether the caller may describe the topic.
@@ -194,7 +228,16 @@ public final class AccessControl {
     /// Returns the topics and groups that the caller may describe.
     public Visibility visibility(RequestContext caller) {
         return new Visibility(
-                topic -> mayDescribeTopic(caller, topic), group -> mayDescribeGroup(caller, group));
+                topic ->
+                        topic.equals(Visibility.EVERY_TOPIC)
+                                ? mayDescribeEveryTopic(caller)
+                                : mayDescribeTopic(caller, topic),
+                group -> mayDescribeGroup(caller, group));
+    }
+
+    private boolean mayDescribeEveryTopic(RequestContext caller) {
+        return !(caller.principal() instanceof Principal.User)
+                || authorizer.allowsEveryTopic(caller, Operation.DESCRIBE);
     }
 
     /// Checks that the caller may describe the cluster, all of its topics, and `groups`. Guards the
@@ -283,7 +326,9 @@ public final class AccessControl {
     }
 
     /// Records a denial and returns its error.
-    private ApiException deny(RequestContext caller, String action, DeniedResource resource) {
+    ///
+    /// @param action completes "is not authorized to"
+    public ApiException deny(RequestContext caller, String action, DeniedResource resource) {
         var name = caller.principal().name();
         denials.record(
                 new AuditEvent(

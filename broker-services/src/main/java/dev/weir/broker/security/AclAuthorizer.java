@@ -81,6 +81,17 @@ public final class AclAuthorizer implements Authorizer, ImageListener {
     }
 
     @Override
+    public boolean allowsEveryTopic(RequestContext caller, Operation operation) {
+        return allows(caller, convert(operation), AclResourceType.TOPIC, Acl.WILDCARD)
+                && !evaluator(caller).deniesAny(convert(operation), AclResourceType.TOPIC);
+    }
+
+    @Override
+    public boolean isTrusted(RequestContext caller) {
+        return isAllowedByDefault.test(caller.principal());
+    }
+
+    @Override
     public Object permissionsVersion(RequestContext caller) {
         return new Version(evaluator(caller));
     }
@@ -137,6 +148,7 @@ public final class AclAuthorizer implements Authorizer, ImageListener {
             case DESCRIBE_CONFIGS -> AclOperation.DESCRIBE_CONFIGS;
             case ALTER_CONFIGS -> AclOperation.ALTER_CONFIGS;
             case IDEMPOTENT_WRITE -> AclOperation.IDEMPOTENT_WRITE;
+            case OPERATE -> AclOperation.OPERATE;
         };
     }
 

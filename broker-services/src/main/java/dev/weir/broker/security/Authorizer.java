@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.security;
 
+import dev.weir.metadata.security.Acl;
+
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -30,6 +32,17 @@ public interface Authorizer {
                 name -> allows(caller, new Action(operation, new Resource.Topic(name))));
     }
 
+    /// Returns whether the caller may perform `operation` on every topic, whatever its name. An
+    /// authorizer with rules for name patterns overrides this.
+    default boolean allowsEveryTopic(RequestContext caller, Operation operation) {
+        return allows(caller, new Action(operation, new Resource.Topic(Acl.WILDCARD)));
+    }
+
+    /// Returns whether the caller has the role of a super user, because its listener is open.
+    default boolean isTrusted(RequestContext caller) {
+        return false;
+    }
+
     /// Returns a value that is equal between two calls only if the caller's permissions have not
     /// changed in between.
     default Object permissionsVersion(RequestContext caller) {
@@ -46,7 +59,7 @@ public interface Authorizer {
     /// An operation on a resource.
     record Action(Operation operation, Resource resource) {}
 
-    /// The operations that can be authorized, as in Kafka. `ALL` exists only in ACLs.
+    /// The operations that can be authorized, as in Kafka. `ALL` and `GRANT` exist only in ACLs.
     enum Operation {
         /// Read records.
         READ,
@@ -68,7 +81,10 @@ public interface Authorizer {
         /// Change configuration.
         ALTER_CONFIGS,
         /// Obtain a producer id without permission to write to any topic.
-        IDEMPOTENT_WRITE
+        IDEMPOTENT_WRITE,
+        /// Operate the cluster, which is the part of `ALTER` that gives no access to records, users
+        /// or ACLs. Kafka does not have it.
+        OPERATE
     }
 
     /// The target of an operation.
@@ -79,10 +95,17 @@ public interface Authorizer {
             return switch (this) {
                 case Cluster _ ->
                         EnumSet.complementOf(
-                                EnumSet.of(Operation.READ, Operation.WRITE, Operation.DELETE));
+                                EnumSet.of(
+                                        Operation.READ,
+                                        Operation.WRITE,
+                                        Operation.DELETE,
+                                        Operation.OPERATE));
                 case Topic _ ->
                         EnumSet.complementOf(
-                                EnumSet.of(Operation.CLUSTER_ACTION, Operation.IDEMPOTENT_WRITE));
+                                EnumSet.of(
+                                        Operation.CLUSTER_ACTION,
+                                        Operation.IDEMPOTENT_WRITE,
+                                        Operation.OPERATE));
                 case Group _ ->
                         EnumSet.of(
                                 Operation.READ,

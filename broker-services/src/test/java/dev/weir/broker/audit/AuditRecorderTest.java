@@ -82,6 +82,22 @@ class AuditRecorderTest {
     }
 
     @Test
+    void reportsAProblemWhileEventsAreNotStored() {
+        isTopicAvailable = false;
+        recorder.record(denial("alice", "orders"));
+        assertThat(recorder.problem()).isEmpty();
+
+        for (int i = 0; i < 10; i++) {
+            scheduler.advance(1_000);
+        }
+        assertThat(recorder.problem().orElseThrow().message()).contains("NO_LEADER");
+
+        isTopicAvailable = true;
+        scheduler.advance(1_000);
+        assertThat(recorder.problem()).isEmpty();
+    }
+
+    @Test
     void onePrincipalCannotFillTheLogWithDistinctDenials() {
         for (int i = 0; i < 10_000; i++) {
             recorder.record(denial("mallory", "topic-" + i));

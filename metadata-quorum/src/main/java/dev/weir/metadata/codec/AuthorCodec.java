@@ -3,8 +3,7 @@ package dev.weir.metadata.codec;
 
 import dev.weir.metadata.record.MetadataChangeAuthor;
 
-/// Converts the author of a metadata change (principal, host and protocol) to and from its protobuf
-/// message.
+/// Converts the author of a metadata change to and from its protobuf message.
 public final class AuthorCodec {
 
     private AuthorCodec() {}
@@ -14,11 +13,15 @@ public final class AuthorCodec {
                 .setPrincipal(author.principal())
                 .setHost(author.host())
                 .setProtocol(author.protocol())
+                .setKind(author.kind().nameIfKnown())
                 .build();
     }
 
     public static MetadataChangeAuthor decode(dev.weir.metadata.v1.Author author) {
         return new MetadataChangeAuthor(
-                author.getPrincipal(), author.getHost(), author.getProtocol());
+                author.getPrincipal(),
+                author.getHost(),
+                author.getProtocol(),
+                MetadataChangeAuthor.Kind.parse(author.getKind()));
     }
 }

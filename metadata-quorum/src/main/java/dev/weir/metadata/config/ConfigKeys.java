@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// Defines and validates the dynamic configuration keys of topics, brokers and the cluster. A key
 /// is listed here only if it has an effect.
@@ -412,6 +413,21 @@ public final class ConfigKeys {
     /// Returns whether a key is one of [#ignored].
     public static boolean isIgnored(String name) {
         return IgnoredKafkaConfigs.key(name).isPresent();
+    }
+
+    /// Returns whether a key controls only the placement of leaders and replicas or the speed of
+    /// reassignments, so that it can neither delete nor reject records.
+    public static boolean isOperational(String name) {
+        return Stream.of(
+                        LEADER_DRAIN,
+                        LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS,
+                        LEADER_IMBALANCE_PER_BROKER_PERCENTAGE,
+                        REPLICA_BALANCE_ON_JOIN_ENABLE,
+                        REPLICA_REASSIGNMENT_MIN_FREE_BYTES,
+                        REPLICA_CATCHUP_BYTES_PER_SECOND,
+                        LEADER_REPLICATION_THROTTLED_RATE,
+                        FOLLOWER_REPLICATION_THROTTLED_RATE)
+                .anyMatch(key -> key.name().equals(name));
     }
 
     /// Returns whether a key can be set for a topic.

@@ -3,6 +3,7 @@ package dev.weir.metadata.config;
 
 import dev.weir.common.StableConstants;
 import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 
@@ -73,13 +74,28 @@ public record ConfigResolver(ClusterImage image, int nodeId, Map<String, String>
     private ResolvedValue configured(ConfigKey key, UUID topicId, int replicationFactor) {
         var resolved =
                 explicitValue(new ConfigScope.Topic(topicId), key, Source.TOPIC)
-                        .orElseGet(() -> inherited(key));
+                        .orElseGet(
+                                () ->
+                                        ignoresInherited(key, topicId)
+                                                ? new ResolvedValue(
+                                                        key.defaultText(), Source.DEFAULT)
+                                                : inherited(key));
         return key.isDefaultDerived() && resolved.source() == Source.DEFAULT
                 ? new ResolvedValue(
                         Integer.toString(
                                 TopicReplicationConfig.defaultMinInsync(replicationFactor)),
                         Source.DEFAULT)
                 : resolved;
+    }
+
+    /// The audit topic ignores the defaults for logs and records, with which a user who may
+    /// configure the cluster could make it reject every event.
+    private boolean ignoresInherited(ConfigKey key, UUID topicId) {
+        return key.levels().contains(ConfigKey.Level.BROKER)
+                && image.topics()
+                        .topic(topicId)
+                        .filter(topic -> topic.name().equals(TopicNameValidator.AUDIT_TOPIC))
+                        .isPresent();
     }
 
     /// Returns the value of a topic that does not set `key`. Any replica can become the leader, so

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.record;
 
+import dev.weir.common.StableConstants;
+
+import java.util.Arrays;
+
 /// Identifies the client that requested a metadata change, as seen by the node that received the
 /// request.
 ///
 /// @param principal the authenticated name, or `anonymous` if authentication is not required
 /// @param host the client's host, or an empty string if it is unknown
 /// @param protocol the protocol of the request, for example `grpc`
-public record MetadataChangeAuthor(String principal, String host, String protocol) {
+/// @param kind distinguishes principals that have the same name
+public record MetadataChangeAuthor(String principal, String host, String protocol, Kind kind) {
 
     private static final int MAX_LENGTH = 256;
 
@@ -16,6 +21,34 @@ public record MetadataChangeAuthor(String principal, String host, String protoco
         principal = truncate(principal);
         host = truncate(host);
         protocol = truncate(protocol);
+    }
+
+    /// Creates an author whose kind is unknown.
+    public MetadataChangeAuthor(String principal, String host, String protocol) {
+        this(principal, host, protocol, Kind.UNKNOWN);
+    }
+
+    /// The kinds of principal.
+    @StableConstants
+    public enum Kind {
+        /// The change was made below feature level 6.
+        UNKNOWN,
+        USER,
+        SUPER_USER,
+        NODE;
+
+        /// Returns the kind with this name, in any case, or [#UNKNOWN] if there is none.
+        public static Kind parse(String name) {
+            return Arrays.stream(values())
+                    .filter(kind -> kind.name().equalsIgnoreCase(name))
+                    .findFirst()
+                    .orElse(UNKNOWN);
+        }
+
+        /// Returns the name, or an empty string for [#UNKNOWN].
+        public String nameIfKnown() {
+            return this == UNKNOWN ? "" : name();
+        }
     }
 
     private static String truncate(String text) {

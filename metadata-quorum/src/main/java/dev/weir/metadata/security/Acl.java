@@ -36,6 +36,15 @@ public record Acl(
         };
     }
 
+    /// Returns whether the resource pattern covers every resource that the one of `other` covers.
+    public boolean includes(Acl other) {
+        return resourceType == other.resourceType
+                && (resourceName.equals(WILDCARD)
+                        || (covers(other.resourceName)
+                                && (patternType == AclPatternType.PREFIXED
+                                        || other.patternType == AclPatternType.LITERAL)));
+    }
+
     /// Returns a copy with another host.
     public Acl withHost(String other) {
         return new Acl(

@@ -3,10 +3,11 @@ package dev.weir.metadata.security;
 
 import dev.weir.common.StableConstants;
 
-/// The operations that an [Acl] can allow or deny, as in Kafka. The metadata log stores the names.
+/// The operations that an [Acl] can allow or deny: those of Kafka, and two narrower
+/// administrative ones. The metadata log stores the names.
 @StableConstants
 public enum AclOperation {
-    /// Every operation.
+    /// Allows every operation of Kafka, or denies every operation.
     ALL,
     READ,
     WRITE,
@@ -20,5 +21,15 @@ public enum AclOperation {
     IDEMPOTENT_WRITE,
     CREATE_TOKENS,
     DESCRIBE_TOKENS,
-    TWO_PHASE_COMMIT
+    TWO_PHASE_COMMIT,
+    /// Operating the cluster, without administering its users and ACLs.
+    OPERATE,
+    /// Administering the ACLs of topics, groups or transactional ids.
+    GRANT;
+
+    /// Returns whether Kafka lacks this operation. Only an ACL that names such an operation allows
+    /// it, and that ACL needs feature level 6.
+    public boolean isExtension() {
+        return this == OPERATE || this == GRANT;
+    }
 }

@@ -3,6 +3,7 @@ package dev.weir.metadata.security;
 
 import dev.weir.common.StableConstants;
 
+import java.util.Base64;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -13,11 +14,13 @@ import java.util.TreeSet;
 ///
 /// @param set the new verifiers
 /// @param remove the mechanisms whose verifiers are removed; each must have one
+/// @param expectedSalt if not empty, the [#saltOf] a verifier that the user must still have
 public record UserChange(
         String user,
         Kind kind,
         SortedMap<ScramAlgorithm, ScramVerifier> set,
-        SortedSet<ScramAlgorithm> remove) {
+        SortedSet<ScramAlgorithm> remove,
+        String expectedSalt) {
     /// The state that the user must be in, and what happens to mechanisms that the change omits.
     @StableConstants
     public enum Kind {
@@ -32,6 +35,20 @@ public record UserChange(
     public UserChange {
         set = Collections.unmodifiableSortedMap(new TreeMap<>(set));
         remove = Collections.unmodifiableSortedSet(new TreeSet<>(remove));
+    }
+
+    /// Creates a change that does not depend on the user's current password.
+    public UserChange(
+            String user,
+            Kind kind,
+            SortedMap<ScramAlgorithm, ScramVerifier> set,
+            SortedSet<ScramAlgorithm> remove) {
+        this(user, kind, set, remove, "");
+    }
+
+    /// Returns the salt in Base64. It is random, so it identifies a password without revealing it.
+    public static String saltOf(ScramVerifier verifier) {
+        return Base64.getEncoder().encodeToString(verifier.salt());
     }
 
     /// Returns the change that deletes a user with all of its verifiers.

@@ -26,6 +26,9 @@ import java.util.concurrent.CompletionStage;
 
 /// Handles `DescribeAcls`, `CreateAcls` and `DeleteAcls` (KIP-140). Each ACL or filter of a change
 /// succeeds or fails independently.
+///
+/// Responses omit the ACLs whose operation Kafka does not have, because its clients reject a whole
+/// response with an unknown code. A filter for any operation still deletes them.
 record AclHandlers(AclService acls) {
 
     void register(KafkaHandlerRegistry handlers) {
@@ -46,19 +49,21 @@ record AclHandlers(AclService acls) {
     }
 
     private DescribeAclsResponseData describe(DescribeAclsRequestData request, KafkaCall call) {
-        // A message is mutable, so the key is a copy that stays empty.
-        var byPattern = new LinkedHashMap<DescribeAclsResource, DescribeAclsResource>();
+        var byPattern = new LinkedHashMap<String, DescribeAclsResource>();
         acls.list(KafkaAcls.filter(request), Optional.empty(), call.caller())
+                .filter(acl -> !acl.operation().isExtension())
                 .takeWhile(acl -> call.tryReserve(KafkaAcls.deleted(acl)))
                 .forEach(
                         acl ->
                                 byPattern
-                                        .computeIfAbsent(
-                                                KafkaAcls.resource(acl),
-                                                DescribeAclsResource::duplicate)
+                                        .computeIfAbsent(pattern(acl), _ -> KafkaAcls.resource(acl))
                                         .acls()
                                         .add(KafkaAcls.description(acl)));
         return new DescribeAclsResponseData().setResources(List.copyOf(byPattern.values()));
+    }
+
+    private static String pattern(Acl acl) {
+        return acl.resourceType() + ":" + acl.patternType() + ":" + acl.resourceName();
     }
 
     private void handleCreate(CreateAclsRequestData request, KafkaCall call) {
@@ -120,6 +125,7 @@ record AclHandlers(AclService acls) {
                 .setErrorMessage(null)
                 .setMatchingAcls(
                         deleted.stream()
+                                .filter(acl -> !acl.operation().isExtension())
                                 .map(KafkaAcls::deleted)
                                 .takeWhile(call::tryReserve)
                                 .toList());

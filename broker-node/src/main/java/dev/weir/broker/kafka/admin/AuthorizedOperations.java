@@ -49,6 +49,7 @@ public final class AuthorizedOperations {
             case DESCRIBE_CONFIGS -> 10;
             case ALTER_CONFIGS -> 11;
             case IDEMPOTENT_WRITE -> 12;
+            case OPERATE -> throw new IllegalArgumentException("Kafka has no code for OPERATE");
         };
     }
 }

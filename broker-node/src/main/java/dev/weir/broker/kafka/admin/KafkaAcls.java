@@ -18,8 +18,8 @@ import org.apache.kafka.common.message.DescribeAclsResponseData.DescribeAclsReso
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
 
-import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// Converts ACLs and their filters from and to Kafka's messages. The constants of both sides have
 /// the same names. A conversion from Kafka throws `INVALID_REQUEST` for a code that is not allowed.
@@ -120,8 +120,15 @@ final class KafkaAcls {
         return constant(AclPermission.class, AclPermissionType.fromCode(code), "permission type");
     }
 
+    private static boolean isExtension(Enum<?> constant) {
+        return constant instanceof AclOperation operation && operation.isExtension();
+    }
+
     private static <E extends Enum<E>> E constant(Class<E> type, Enum<?> kafka, String field) {
-        var values = List.of(type.getEnumConstants());
+        var values =
+                Stream.of(type.getEnumConstants())
+                        .filter(each -> !isExtension(each))
+                        .toList();
         return values.stream()
                 .filter(each -> each.name().equals(kafka.name()))
                 .findFirst()

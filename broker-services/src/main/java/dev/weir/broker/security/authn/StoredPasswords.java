@@ -5,6 +5,7 @@ import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
 import dev.weir.metadata.security.ScramVerifier;
+import dev.weir.metadata.security.SecurityValidator;
 
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
@@ -113,6 +114,7 @@ final class StoredPasswords {
 
     private @Nullable ScramCredential find(String user, Mechanism mechanism) {
         return user.equalsIgnoreCase(Principal.ANONYMOUS.name())
+                        || SecurityValidator.isNodeName(user)
                 ? null
                 : source.find(user, mechanism);
     }

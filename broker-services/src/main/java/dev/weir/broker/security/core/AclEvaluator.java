@@ -59,12 +59,30 @@ public record AclEvaluator(NavigableSet<Acl> acls, String user, String host) {
     /// Returns whether the user may perform `operation` on some resource of a type, which need not
     /// exist (KIP-679). Takes time in proportion to the user's ACLs for that type.
     public boolean allowsAny(AclOperation operation, AclResourceType type) {
-        return principals().stream()
-                .flatMap(principal -> ofPrincipal(principal).stream())
-                .filter(acl -> acl.resourceType() == type)
+        return ofUser().filter(acl -> acl.resourceType() == type)
                 .filter(acl -> acl.permission() == AclPermission.ALLOW)
                 .filter(acl -> applies(acl, operation) && matchesHost(acl))
                 .anyMatch(acl -> !isOverridden(acl, operation));
+    }
+
+    /// Returns whether an ACL denies the user `operation` on some resource of a type. Takes time in
+    /// proportion to the user's ACLs.
+    public boolean deniesAny(AclOperation operation, AclResourceType type) {
+        return ofUser().filter(acl -> acl.resourceType() == type)
+                .filter(acl -> acl.permission() == AclPermission.DENY)
+                .anyMatch(acl -> applies(acl, operation) && matchesHost(acl));
+    }
+
+    /// Returns the decision of those ACLs that cover every resource that `other` covers, or null if
+    /// none of them applies.
+    @Nullable AclPermission decideForAllOf(Acl other, AclOperation operation) {
+        return decide(
+                operation, other.resourceType(), other.resourceName(), acl -> acl.includes(other));
+    }
+
+    /// Returns the ACLs that name the user or all users, for any host.
+    Stream<Acl> ofUser() {
+        return principals().stream().flatMap(principal -> ofPrincipal(principal).stream());
     }
 
     /// Returns whether the same ACLs apply to the user in `other`.
@@ -77,15 +95,7 @@ public record AclEvaluator(NavigableSet<Acl> acls, String user, String host) {
 
     /// Returns whether one denial covers every name that `allowed` covers.
     private boolean isOverridden(Acl allowed, AclOperation operation) {
-        var name = allowed.resourceName();
-        boolean isPrefix = allowed.patternType() == AclPatternType.PREFIXED;
-        Predicate<Acl> covers =
-                acl ->
-                        acl.covers(name)
-                                && (!isPrefix
-                                        || acl.patternType() == AclPatternType.PREFIXED
-                                        || acl.resourceName().equals(Acl.WILDCARD));
-        return decide(operation, allowed.resourceType(), name, covers) == AclPermission.DENY;
+        return decideForAllOf(allowed, operation) == AclPermission.DENY;
     }
 
     /// Returns null if no ACL applies.
@@ -142,14 +152,16 @@ public record AclEvaluator(NavigableSet<Acl> acls, String user, String host) {
                 .orElse("");
     }
 
-    private boolean matchesHost(Acl acl) {
+    boolean matchesHost(Acl acl) {
         return acl.host().equals(Acl.WILDCARD) || acl.host().equals(host);
     }
 
-    /// Only an ACL that allows implies further operations.
-    private static boolean applies(Acl acl, AclOperation operation) {
+    /// Only an ACL that allows implies further operations. It never implies one that Kafka does not
+    /// have, so ACLs that were written for Kafka keep their meaning.
+    static boolean applies(Acl acl, AclOperation operation) {
         return acl.permission() == AclPermission.ALLOW
-                ? concerns(acl.operation(), operation)
+                ? acl.operation() == operation
+                        || (!operation.isExtension() && concerns(acl.operation(), operation))
                 : acl.operation() == operation || acl.operation() == AclOperation.ALL;
     }
 
@@ -157,7 +169,7 @@ public record AclEvaluator(NavigableSet<Acl> acls, String user, String host) {
         return granted == requested
                 || switch (granted) {
                     case ALL -> true;
-                    case READ, WRITE, DELETE, ALTER -> requested == AclOperation.DESCRIBE;
+                    case READ, WRITE, DELETE, ALTER, OPERATE -> requested == AclOperation.DESCRIBE;
                     case ALTER_CONFIGS -> requested == AclOperation.DESCRIBE_CONFIGS;
                     default -> false;
                 };

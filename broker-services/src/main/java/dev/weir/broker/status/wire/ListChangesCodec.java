@@ -13,6 +13,7 @@ import dev.weir.broker.status.ClusterStatusService.ChangePage;
 import dev.weir.broker.status.ClusterStatusService.ChangeQuery;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -50,7 +51,8 @@ public final class ListChangesCodec {
                 message.getAuthorBuilder()
                         .setPrincipal(author.principal())
                         .setHost(author.host())
-                        .setProtocol(author.protocol());
+                        .setProtocol(author.protocol())
+                        .setPrincipalKind(author.kind().nameIfKnown().toLowerCase(Locale.ROOT));
             }
         }
         return response.build();
@@ -74,7 +76,11 @@ public final class ListChangesCodec {
                         .map(
                                 it ->
                                         new MetadataChangeAuthor(
-                                                it.getPrincipal(), it.getHost(), it.getProtocol()));
+                                                it.getPrincipal(),
+                                                it.getHost(),
+                                                it.getProtocol(),
+                                                MetadataChangeAuthor.Kind.parse(
+                                                        it.getPrincipalKind())));
         return new Change(entry.getMetadataOffset(), entry.getTimeMs(), description, author);
     }
 }

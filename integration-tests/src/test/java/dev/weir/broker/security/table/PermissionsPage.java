@@ -21,6 +21,7 @@ final class PermissionsPage {
 
             A request needs all permissions of its row, on each topic and group that it names. "None" means that any authenticated
             user may send it. Super users need no permissions. The `weir` command, the Java client and the console use the gRPC API.
+            In a row with both words, "or" binds more tightly than "and".
 
             ## gRPC
 

@@ -4,7 +4,6 @@ package dev.weir.metadata.controller.core;
 import static dev.weir.metadata.record.FeatureLevelSet.GROUP_CONFIGS_LEVEL;
 
 import dev.weir.metadata.common.ConfigScope;
-import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.GroupConfigKeys;
 import dev.weir.metadata.config.TopicDefaults;
@@ -25,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.stream.Stream;
 
 /// Handles the [AlterConfigs] command. Validates the changes and produces the configuration
 /// records, together with any resulting partition changes in the same batch.
@@ -63,9 +61,7 @@ final class AlterConfigsDecider {
         if (rejection.isPresent()) {
             return rejection.get();
         }
-        var error =
-                validate(scope, command.changes(), context)
-                        .or(() -> findFixedKey(scope, command.changes(), context.image()));
+        var error = validate(scope, command.changes(), context);
         if (error.isEmpty() && scope instanceof ConfigScope.Group group) {
             error =
                     GroupConfigKeys.findConflict(
@@ -82,31 +78,6 @@ final class AlterConfigsDecider {
         }
         return ControllerDecision.accept(
                 command.validateOnly() ? List.of() : records, new CommandResult.Done());
-    }
-
-    /// Refuses changes with which a transaction coordinator could forget a decision that some
-    /// partitions have already applied.
-    private static Optional<String> findFixedKey(
-            ConfigScope scope, SortedMap<String, Optional<String>> changes, ClusterImage image) {
-        var topic = image.topics().topic(TopicNameValidator.TRANSACTION_STATE_TOPIC);
-        if (topic.isEmpty() || !scope.equals(new ConfigScope.Topic(topic.get().topicId()))) {
-            return Optional.empty();
-        }
-        return Stream.of(ConfigKeys.DURABILITY.name(), ConfigKeys.CLEANUP_POLICY.name())
-                .filter(
-                        key ->
-                                changes.containsKey(key)
-                                        && !image.configs()
-                                                .explicitValue(scope, key)
-                                                .equals(changes.get(key)))
-                .findFirst()
-                .map(
-                        key ->
-                                key
-                                        + " of "
-                                        + topic.get().name()
-                                        + " cannot be changed, because transactions could then be"
-                                        + " committed in part");
     }
 
     private static Optional<ControllerDecision> checkScopeExists(
@@ -141,7 +112,8 @@ final class AlterConfigsDecider {
                 .or(
                         () ->
                                 CompactionLagValidator.validate(
-                                        scope, changes, context.image().configs()));
+                                        scope, changes, context.image().configs()))
+                .or(() -> CoordinatorTopicConfigValidator.validate(scope, changes, context.image()));
     }
 
     private static Optional<String> validate(

@@ -44,7 +44,8 @@ public final class FeatureGate {
     }
 
     /// Returns a rejection if some nodes may be unable to read an ACL with this operation.
-    public static Optional<CommandRejection> require(ClusterImage image, AclOperation operation) {
+    public static Optional<CommandRejection> requireForAcl(
+            ClusterImage image, AclOperation operation) {
         return operation.isExtension()
                 ? require(
                         image, FeatureLevelSet.CLIENT_ISOLATION_LEVEL, "the operation " + operation)

@@ -58,7 +58,7 @@ final class SecurityDecider {
                             acls,
                             SecurityCommand.MAX_ACLS,
                             acl ->
-                                    FeatureGate.require(image, acl.operation())
+                                    FeatureGate.requireForAcl(image, acl.operation())
                                             .or(() -> decider.createAcl(acl)),
                             false);
             case SecurityCommand.AlterQuotas(var changes, var validateOnly) ->

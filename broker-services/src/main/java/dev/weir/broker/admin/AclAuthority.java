@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.admin;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.MessageSanitizer;
+import dev.weir.broker.security.AccessControl;
+import dev.weir.broker.security.Authorizer.Operation;
+import dev.weir.broker.security.Authorizer.Resource;
+import dev.weir.broker.security.DeniedResource;
+import dev.weir.broker.security.Principal;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.security.core.AclDelegation;
+import dev.weir.broker.security.core.AclEvaluator;
+import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
+import dev.weir.metadata.security.Acl;
+import dev.weir.metadata.security.AclFilter;
+import dev.weir.metadata.security.AclPatternType;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.List;
+import java.util.NavigableSet;
+
+/// The ACLs that the caller of one request may list or change: all of them through a permission on
+/// the cluster, or those that [AclDelegation] allows. Its methods throw [ApiException]. Immutable.
+final class AclAuthority {
+    /// The maximum number of ACLs or filters in a delegated change. It bounds the work of the
+    /// checks.
+    private static final int MAX_DELEGATED_ITEMS = SecurityCommand.MAX_ACLS;
+
+    /// The number of ACLs in the cluster from which a delegated administrator can create no more,
+    /// so that the cluster's administrators still can.
+    private static final int MAX_ACLS_FOR_DELEGATES = 50_000;
+
+    private final AccessControl access;
+    private final RequestContext caller;
+    private final NavigableSet<Acl> acls;
+
+    /// Null if the caller has the permission on the cluster.
+    private final @Nullable AclDelegation delegation;
+
+    private AclAuthority(
+            AccessControl access,
+            RequestContext caller,
+            NavigableSet<Acl> acls,
+            @Nullable AclDelegation delegation) {
+        this.access = access;
+        this.caller = caller;
+        this.acls = acls;
+        this.delegation = delegation;
+    }
+
+    /// Checks that the caller has `onCluster`, or `GRANT` on some resource.
+    ///
+    /// @param acls all ACLs of the cluster
+    static AclAuthority require(
+            AccessControl access,
+            RequestContext caller,
+            Operation onCluster,
+            NavigableSet<Acl> acls) {
+        if (!access.allows(caller, onCluster, new Resource.Cluster())
+                && !caller.principal().equals(Principal.ANONYMOUS)) {
+            var delegation =
+                    new AclDelegation(
+                            new AclEvaluator(acls, caller.principal().name(), caller.host()));
+            if (delegation.hasGrant()) {
+                return new AclAuthority(access, caller, acls, delegation);
+            }
+        }
+        access.requireCluster(caller, onCluster);
+        return new AclAuthority(access, caller, acls, null);
+    }
+
+    /// Returns whether the caller may see `acl`.
+    boolean shows(Acl acl) {
+        return delegation == null || delegation.administers(acl);
+    }
+
+    /// Checks that the caller may create all of `created`, whose hosts must be canonical.
+    void requireCreatable(List<Acl> created) {
+        if (delegation == null) {
+            return;
+        }
+        requireChangeable(delegation, created);
+        if (acls.size() + created.size() > MAX_ACLS_FOR_DELEGATES) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.INVALID_REQUEST,
+                            "creating more than %d ACLs in the cluster needs ALTER on the cluster; delete some first"
+                                    .formatted(MAX_ACLS_FOR_DELEGATES)));
+        }
+    }
+
+    /// Returns filters that select those matches of `filters` that the caller may see, and checks
+    /// that it may delete all of them. The controller's ACLs may be newer than this node's, so a
+    /// delegated administrator gets one exact filter for each ACL.
+    List<AclFilter> restrict(List<AclFilter> filters) {
+        if (delegation == null) {
+            return filters;
+        }
+        requireFewItems(filters.size());
+        var matches =
+                acls.stream()
+                        .filter(acl -> filters.stream().anyMatch(filter -> filter.matches(acl)))
+                        .filter(this::shows)
+                        .toList();
+        requireChangeable(delegation, matches);
+        return matches.stream().map(AclFilter::of).toList();
+    }
+
+    private void requireChangeable(AclDelegation rules, List<Acl> changed) {
+        requireFewItems(changed.size());
+        for (var acl : changed) {
+            var missing = rules.findMissing(acl);
+            if (missing.isPresent()) {
+                var pattern =
+                        acl.resourceName()
+                                + (acl.patternType() == AclPatternType.PREFIXED ? "*" : "");
+                throw access.deny(
+                        caller,
+                        "change an ACL for %s on %s %s, because it lacks %s on some of these resources or from some of the ACL's hosts"
+                                .formatted(
+                                        acl.operation(),
+                                        acl.resourceType(),
+                                        MessageSanitizer.quote(pattern),
+                                        missing.get()),
+                        DeniedResource.CLUSTER);
+            }
+        }
+    }
+
+    private static void requireFewItems(int count) {
+        if (count > MAX_DELEGATED_ITEMS) {
+            throw new ApiException(
+                    ApiError.of(
+                            ErrorReason.INVALID_REQUEST,
+                            "the request concerns %d ACLs or filters, and the limit without ALTER on the cluster is %d; split it"
+                                    .formatted(count, MAX_DELEGATED_ITEMS)));
+        }
+    }
+}

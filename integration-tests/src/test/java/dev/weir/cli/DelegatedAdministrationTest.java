@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.broker.KafkaTlsSettings;
+import dev.weir.broker.TestCertificates;
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.TestNode;
+import dev.weir.broker.security.TestAcls;
+
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/// Tests the permissions that are narrower than `ALTER` on the cluster, and the protection of
+/// internal topics, against a node with `tls.dir`. Each test uses its own users.
+@Tag("long")
+@Timeout(180)
+class DelegatedAdministrationTest {
+    private static final TestCertificates AUTHORITY = new TestCertificates();
+
+    @TempDir private static Path directory;
+    private static TestNode node;
+    private static Path adminProfile;
+
+    @BeforeAll
+    static void start() {
+        var tls = AUTHORITY.node(directory.resolve("tls"), 1);
+        // Users' certificates have the subject CN=NAME, so the first rule keeps their names.
+        var rules = "RULE:^CN=([^,]*)$/$1/,DEFAULT";
+        node =
+                TestCluster.singleNode(
+                        directory,
+                        Map.of("tls.dir", tls.toString(), "ssl.principal.mapping.rules", rules));
+        adminProfile = AUTHORITY.superUser(directory.resolve("admin"));
+        admin("topic create payments");
+        CliRunResult.await(() -> as(adminProfile, "cluster audit"), out -> out.contains("login"));
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    private static String address() {
+        return "127.0.0.1:" + node.node().port();
+    }
+
+    private static Path user(String name) {
+        return AUTHORITY.user(directory.resolve(name), name);
+    }
+
+    private static CliRunResult as(Path profile, String line) {
+        return CliRunResult.of(line + " --profile " + profile + " --bootstrap " + address());
+    }
+
+    private static String admin(String line) {
+        return as(adminProfile, line).succeeded();
+    }
+
+    private static void assertRefused(Path profile, String cause, String... lines) {
+        for (var line : lines) {
+            var result = as(profile, line);
+            assertThat(result.err()).as(line).contains(cause);
+            assertThat(result.exitCode()).as(line).isOne();
+        }
+    }
+
+    @Test
+    void operatorOperatesButCannotReachRecordsUsersOrAcls() throws IOException {
+        var ops = user("ops");
+        var password = Files.writeString(directory.resolve("ops-password"), "secret");
+        admin("acl grant ops --role operator");
+
+        as(ops, "cluster balance").succeeded();
+        as(ops, "cluster config --config replica.catchup.bytes.per.second=5000000").succeeded();
+        as(ops, "user block intruder").succeeded();
+        assertRefused(
+                ops,
+                "not authorized",
+                "acl grant ops --read payments",
+                "acl revoke ops --all",
+                "user create helper --password-file " + password,
+                "user unblock intruder",
+                "cluster config --config retention.ms=1 --yes",
+                "cluster config --config replica.catchup.bytes.per.second=9000 --config"
+                        + " max.message.bytes=0",
+                "topic alter __weir_audit --replication-factor 1",
+                "cluster audit");
+    }
+
+    @Test
+    void ownerManagesOnlyTheAclsOfItsPrefix() throws Exception {
+        var lead = user("lead");
+        admin("acl grant lead --role owner --topic team-* --group team-*");
+        admin("acl deny lead --read team-a-private");
+        admin("acl grant dev --read payments");
+
+        as(lead, "acl grant dev --read team-b* --group team-b").succeeded();
+        assertThat(as(lead, "acl list dev").succeeded())
+                .contains("team-b*")
+                .doesNotContain("payments");
+        assertRefused(
+                lead,
+                "not authorized",
+                "acl grant lead --read payments",
+                "acl grant dev --read team-a*",
+                "acl grant lead --operation alter --cluster",
+                "acl revoke lead --deny --all",
+                "user delete dev");
+        try (var kafka = Admin.create(KafkaTlsSettings.of(address(), lead))) {
+            var inside = TestAcls.binding("dev ALLOW WRITE TOPIC team-c");
+            var outside = TestAcls.binding("dev ALLOW WRITE TOPIC *");
+            kafka.createAcls(List.of(inside)).all().get();
+            assertThatThrownBy(() -> kafka.createAcls(List.of(outside)).all().get())
+                    .hasCauseInstanceOf(ClusterAuthorizationException.class);
+            assertThat(kafka.describeAcls(AclBindingFilter.ANY).values().get())
+                    .contains(inside, TestAcls.binding("lead ALLOW ALL TOPIC team-*"))
+                    .noneMatch(acl -> acl.isUnknown() || acl.pattern().name().equals("payments"));
+            assertThat(kafka.deleteAcls(List.of(inside.toFilter())).all().get())
+                    .containsExactly(inside);
+        }
+        assertThat(as(lead, "acl revoke dev --all").succeeded()).endsWith("deleted ACLs: 2\n");
+        assertThat(admin("acl list dev")).contains("payments");
+        assertThat(admin("cluster history User:dev")).contains("Super user admin");
+    }
+
+    @Test
+    void onlyASuperUserCanStopTheAuditLog() {
+        var root = user("root");
+        admin("acl grant root --operation all --cluster --topic __*");
+
+        assertRefused(root, "super user", "topic alter __weir_audit --config max.message.bytes=0");
+        as(root, "cluster config --config message.timestamp.before.max.ms=0").succeeded();
+        try {
+            assertThat(admin("topic describe __weir_audit --output json"))
+                    .doesNotContainPattern("timestamp.before.max.ms\"[^}]*\"0\"");
+            assertRefused(user("nobody"), "not authorized", "topic delete still-audited");
+            CliRunResult.await(
+                    () -> as(adminProfile, "cluster audit"), out -> out.contains("still-audited"));
+        } finally {
+            admin("cluster config --remove-config message.timestamp.before.max.ms");
+        }
+        admin("topic alter __weir_audit --config retention.bytes=1000000000");
+    }
+
+    @Test
+    void userChangesOnlyItsOwnPasswordAndOnlyWithTheCurrentOne() throws IOException {
+        var pat = AUTHORITY.trustOnly(directory.resolve("pat"));
+        Files.writeString(pat.resolve("client.properties"), "user=pat\npassword.file=password\n");
+        var current = Files.writeString(pat.resolve("password"), "one");
+        var next = Files.writeString(directory.resolve("next"), "two");
+        admin("user create pat --password-file " + current);
+        admin("user create sam --password-file " + current);
+        var change = " --password-file " + next + " --current-password-file ";
+
+        assertRefused(pat, "not its own", "user set-password sam" + change + current);
+        assertRefused(user("sam"), "is wrong", "user set-password sam" + change + next);
+        as(pat, "user set-password pat" + change + current).succeeded();
+
+        assertThat(as(pat, "user whoami").exitCode()).isOne();
+        Files.writeString(current, "two");
+        as(pat, "user whoami").succeeded();
+        assertRefused(adminProfile, "reserved", "user create node-1 --password-file " + next);
+    }
+
+    @Test
+    void aclForADistinguishedNameAppliesOrIsRefused() {
+        var app =
+                AUTHORITY.issue(
+                        directory.resolve("app"),
+                        TestCertificates.builder()
+                                .subject("CN=app,OU=prod")
+                                .addExtendedKeyUsageClientAuth());
+
+        assertThat(as(app, "user whoami").succeeded()).isEqualTo("CN=app,OU=prod\n");
+        admin("acl grant CN=app,OU=prod --operation describe --topic payments");
+        assertThat(as(app, "topic list").succeeded()).contains("payments");
+        assertRefused(adminProfile, "to the user 'app'", "acl deny CN=app --read payments");
+    }
+}
