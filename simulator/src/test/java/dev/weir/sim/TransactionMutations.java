@@ -61,7 +61,7 @@ final class TransactionMutations {
                                     "the producer id stays when its epochs have run out",
                                     "X5 X4 X8 H",
                                     "TransactionalIdCoordinator",
-                                    "new ProducerIdentity(context.newProducerId(), (short) 1)",
+                                    "new ProducerIdentity(context.newProducerId(resourceOwner()), (short) 1)",
                                     "identity")
                             .withLikelySeed(2),
                     // KAFKA-20357.
@@ -281,8 +281,8 @@ final class TransactionMutations {
                                     "a new producer id starts at epoch 0",
                                     "K",
                                     "TransactionalIdCoordinator",
-                                    "context.newProducerId(), (short) 1",
-                                    "context.newProducerId(), (short) 0")
+                                    "context.newProducerId(resourceOwner()), (short) 1",
+                                    "context.newProducerId(resourceOwner()), (short) 0")
                             .withLikelySeed(2),
                     inReplica(
                                     "a grant admits the writes of any transactional id",
