@@ -651,6 +651,14 @@
                         <ignoreClass>android.annotation.*</ignoreClass>
                       </ignoreClasses>
                     </dependency>
+                    <dependency>
+                      <!-- broker-node has its own version of these classes; see docs/internals/request-work.md. -->
+                      <groupId>org.apache.kafka</groupId>
+                      <artifactId>kafka-clients</artifactId>
+                      <ignoreClasses>
+                        <ignoreClass>org.apache.kafka.common.utils.ImplicitLinkedHash*</ignoreClass>
+                      </ignoreClasses>
+                    </dependency>
                   </dependencies>
                 </banDuplicateClasses>
               </rules>

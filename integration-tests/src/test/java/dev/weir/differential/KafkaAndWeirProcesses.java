@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.differential;
 
+import org.apache.kafka.common.Uuid;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -9,8 +11,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 
 import dev.weir.testkit.FreePorts;
 
+import java.io.File;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -81,6 +85,14 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
         return new InetSocketAddress(HOST, port);
     }
 
+    /// Puts `kafka-clients` first, so that the broker does not use Weir's versions of its classes.
+    private static String kafkaClassPath() {
+        var library = Uuid.class.getProtectionDomain().getCodeSource().getLocation();
+        return Path.of(URI.create(library.toString()))
+                + File.pathSeparator
+                + System.getProperty("java.class.path");
+    }
+
     private Process java(String... arguments) throws IOException {
         var command =
                 new ArrayList<>(
@@ -90,7 +102,7 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
                                 "-XX:+UseSerialGC",
                                 "-XX:TieredStopAtLevel=1",
                                 "-cp",
-                                System.getProperty("java.class.path")));
+                                kafkaClassPath()));
         command.addAll(List.of(arguments));
         return start(
                 new ProcessBuilder(command)

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/// Finds the distinct and the repeated keys among the entries of a request. It compares keys
+/// instead of hashing them, so its time per entry is logarithmic for any keys. Immutable.
+///
+/// @param <E> the type of the entries
+public final class EntriesByKey<E> {
+
+    private final List<E> distinct = new ArrayList<>();
+    private final Set<E> repeated;
+
+    /// Groups entries by key.
+    ///
+    /// @param keyOrder returns 0 for entries with equal keys
+    public EntriesByKey(Iterable<E> entries, Comparator<E> keyOrder) {
+        repeated = new TreeSet<>(keyOrder);
+        var seen = new TreeSet<>(keyOrder);
+        for (var entry : entries) {
+            if (seen.add(entry)) {
+                distinct.add(entry);
+            } else {
+                repeated.add(entry);
+            }
+        }
+    }
+
+    /// Returns the first entry of each key, in the order of the request.
+    public List<E> distinct() {
+        return Collections.unmodifiableList(distinct);
+    }
+
+    /// Returns whether the request has more than one entry with the key of `entry`.
+    public boolean isRepeated(E entry) {
+        return repeated.contains(entry);
+    }
+}

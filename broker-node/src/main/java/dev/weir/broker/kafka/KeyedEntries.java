@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import org.apache.kafka.common.message.ProduceRequestData;
+
+/// Marks Weir's implementation of the keyed lists in Kafka's messages, with which parsing a request
+/// and building a response take time proportional to the number of entries, whatever their keys.
+///
+/// Kafka's generated messages name the list's class, so the implementation has that name and must
+/// precede `kafka-clients` on the class path. Handlers only iterate over these lists and append to
+/// them. To find entries by key, they use a map with `Comparable` keys, or [EntriesByKey].
+public interface KeyedEntries {
+
+    /// Returns whether Kafka's messages use Weir's implementation in this JVM.
+    static boolean isInUse() {
+        return KeyedEntries.class.isInstance(new ProduceRequestData().topicData());
+    }
+}
