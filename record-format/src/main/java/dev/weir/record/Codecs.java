@@ -67,7 +67,7 @@ final class Codecs {
     static InputStream decompressing(Compression compression, ByteBuffer block) throws IOException {
         return switch (compression) {
             case NONE -> input(block);
-            case GZIP -> new GZIPInputStream(input(block));
+            case GZIP -> new GzipMembersInputStream(input(block));
             case SNAPPY -> SnappyFraming.decompressing(block);
             case LZ4 -> new LZ4FrameInputStream(input(block));
             case ZSTD -> new PooledZstdInputStream(input(block));
@@ -128,6 +128,33 @@ final class Codecs {
                 }
             }
             used.close();
+        }
+    }
+
+    /// Reads any number of concatenated gzip members with a constant depth of the stack. The
+    /// superclass calls [#read(byte[], int, int)] again at the end of each member.
+    private static final class GzipMembersInputStream extends GZIPInputStream {
+        private boolean isReading;
+
+        GzipMembersInputStream(InputStream block) throws IOException {
+            super(block);
+        }
+
+        @Override
+        public int read(byte[] to, int at, int length) throws IOException {
+            if (isReading) {
+                return 0;
+            }
+            isReading = true;
+            try {
+                int read;
+                do {
+                    read = super.read(to, at, length);
+                } while (read == 0 && length > 0);
+                return read;
+            } finally {
+                isReading = false;
+            }
         }
     }
 
