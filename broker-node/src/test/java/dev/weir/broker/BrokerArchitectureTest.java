@@ -175,6 +175,21 @@ class BrokerArchitectureTest {
     }
 
     @Test
+    void handlersDoNotSearchKeyedListsOfKafkaMessages() {
+        var lookups = CLASSES.stream().flatMap(type -> type.getCodeUnitAccessesFromSelf().stream());
+        assertThat(lookups)
+                .filteredOn(call -> call.getName().matches("(find|contains|remove|retain)(All)?"))
+                .filteredOn(call -> isKeyedByClient(call.getTargetOwner().getName()))
+                .as("lookups that are slow for colliding keys; use EntriesByKey or a map")
+                .isEmpty();
+    }
+
+    private static boolean isKeyedByClient(String type) {
+        return type.matches("org\\.apache\\.kafka\\..*Collection")
+                && !type.endsWith("$NodeEndpointCollection");
+    }
+
+    @Test
     void onlyRouterSearchesForLeaders() {
         assertNoAccess(
                 not(belongToAnyOf(LeaderRouter.class, Route.class, LeaderRetryPolicy.class)),

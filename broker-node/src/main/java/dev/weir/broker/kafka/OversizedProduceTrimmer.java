@@ -45,7 +45,15 @@ final class OversizedProduceTrimmer {
         REST
     }
 
-    private record Partition(String topic, int index) {}
+    /// It is ordered, so that hash maps stay fast if clients choose keys with equal hash codes.
+    private record Partition(String topic, int index) implements Comparable<Partition> {
+        @Override
+        public int compareTo(Partition other) {
+            return index == other.index
+                    ? topic.compareTo(other.topic)
+                    : Integer.compare(index, other.index);
+        }
+    }
 
     private final int maxBatchBytes;
 

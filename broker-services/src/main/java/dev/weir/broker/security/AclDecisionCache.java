@@ -18,7 +18,8 @@ final class AclDecisionCache {
     /// Limits the cache to a few megabytes.
     private static final int MAX_ENTRIES = 16_384;
 
-    /// Decisions about longer resource names are not remembered.
+    /// Of the decisions about longer resource names, only the latest is remembered. That suffices
+    /// for a request that names a topic once for many partitions.
     private static final int MAX_NAME_LENGTH = 255;
 
     private record Request(
@@ -33,7 +34,10 @@ final class AclDecisionCache {
 
     private record Decisions(NavigableSet<Acl> acls, Map<Request, Boolean> byRequest) {}
 
+    private record Decision(NavigableSet<Acl> acls, Request request, boolean isAllowed) {}
+
     private volatile @Nullable Decisions current;
+    private volatile @Nullable Decision latestLongName;
 
     /// Returns [AclEvaluator#allows].
     @SuppressWarnings("ReferenceEquality") // An unchanged set keeps its identity.
@@ -51,9 +55,15 @@ final class AclDecisionCache {
         if (known != null) {
             return known;
         }
+        var latest = latestLongName;
+        if (latest != null && latest.acls() == evaluator.acls() && latest.request().equals(request)) {
+            return latest.isAllowed();
+        }
         boolean isAllowed = evaluator.allows(operation, type, name);
         if (name.length() <= MAX_NAME_LENGTH) {
             decisions.byRequest().put(request, isAllowed);
+        } else {
+            latestLongName = new Decision(evaluator.acls(), request, isAllowed);
         }
         return isAllowed;
     }

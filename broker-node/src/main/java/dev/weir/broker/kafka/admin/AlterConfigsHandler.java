@@ -8,6 +8,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.Failures;
+import dev.weir.broker.kafka.EntriesByKey;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.security.RequestContext;
@@ -25,6 +26,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.Alter
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -61,9 +63,14 @@ record AlterConfigsHandler(ConfigAdminService configs, KafkaClusterView node) {
 
     /// Handles `IncrementalAlterConfigs`, which leaves the keys that it omits unchanged.
     void handle(IncrementalAlterConfigsRequestData request, KafkaCall call) {
+        var entries =
+                new EntriesByKey<>(
+                        request.resources(),
+                        Comparator.comparing(AlterConfigsResource::resourceName)
+                                .thenComparingInt(AlterConfigsResource::resourceType));
         new AdminBatch<AlterConfigsResource, AlterConfigsResourceResponse>(
                         resource ->
-                                alter(resource, request, call.caller())
+                                alter(resource, entries.isRepeated(resource), request, call.caller())
                                         .thenApply(_ -> result(resource)),
                         (resource, error) ->
                                 result(resource)
@@ -108,10 +115,11 @@ record AlterConfigsHandler(ConfigAdminService configs, KafkaClusterView node) {
 
     private CompletionStage<?> alter(
             AlterConfigsResource resource,
+            boolean isRepeated,
             IncrementalAlterConfigsRequestData request,
             RequestContext caller) {
         var target = new KafkaConfigResource(resource.resourceType(), resource.resourceName());
-        if (request.resources().findAll(target.type(), target.name()).size() > 1) {
+        if (isRepeated) {
             throw new ApiException(
                     ApiError.badField("resources", "must not contain a resource more than once"));
         }

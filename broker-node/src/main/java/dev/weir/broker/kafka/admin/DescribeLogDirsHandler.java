@@ -16,7 +16,11 @@ import org.apache.kafka.common.protocol.Errors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.BiPredicate;
 
 /// Handles `DescribeLogDirs`: returns the capacity of this node's data directories and the size of
 /// each replica in them, in bytes.
@@ -34,6 +38,7 @@ record DescribeLogDirsHandler(ReplicaDiskUsageService usages)
     private static DescribeLogDirsResponseData response(
             DescribeLogDirsRequestData request, List<DirectoryUsage> directories) {
         var response = new DescribeLogDirsResponseData();
+        var isRequested = selection(request);
         for (var directory : directories) {
             var result = describeDirectory(directory.path());
             if (directory.isFailed()) {
@@ -42,7 +47,7 @@ record DescribeLogDirsHandler(ReplicaDiskUsageService usages)
             for (var replicas : directory.topics().entrySet()) {
                 var topic = new DescribeLogDirsTopic().setName(replicas.getKey());
                 for (var replica : replicas.getValue()) {
-                    if (isRequested(request, topic.name(), replica.partition())) {
+                    if (isRequested.test(topic.name(), replica.partition())) {
                         topic.partitions()
                                 .add(
                                         new DescribeLogDirsPartition()
@@ -59,13 +64,16 @@ record DescribeLogDirsHandler(ReplicaDiskUsageService usages)
         return response;
     }
 
-    private static boolean isRequested(
-            DescribeLogDirsRequestData request, String topic, int partition) {
+    private static BiPredicate<String, Integer> selection(DescribeLogDirsRequestData request) {
         if (request.topics() == null) {
-            return true;
+            return (_, _) -> true;
         }
-        var requested = request.topics().find(topic);
-        return requested != null && requested.partitions().contains(partition);
+        var selected = new HashMap<String, Set<Integer>>();
+        for (var topic : request.topics()) {
+            selected.computeIfAbsent(topic.topic(), _ -> new HashSet<>())
+                    .addAll(topic.partitions());
+        }
+        return (topic, partition) -> selected.getOrDefault(topic, Set.of()).contains(partition);
     }
 
     private static DescribeLogDirsResult describeDirectory(Path directory) {

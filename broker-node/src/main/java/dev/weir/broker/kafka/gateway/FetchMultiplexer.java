@@ -52,7 +52,7 @@ final class FetchMultiplexer implements AutoCloseable {
     private static final Merger<FetchResponseData> MERGER =
             Merger.byTopic(
                     FetchResponseData::responses,
-                    topic -> List.of(topic.topic(), topic.topicId()),
+                    topic -> topic.topicId() + topic.topic(),
                     FetchableTopicResponse::partitions);
 
     private final Relay<FetchRequestData, FetchResponseData> relay;

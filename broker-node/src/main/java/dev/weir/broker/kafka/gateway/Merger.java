@@ -21,10 +21,10 @@ interface Merger<R> {
     /// once, because some clients keep only the last entry of a topic.
     static <R, T, E> Merger<R> byTopic(
             Function<R, Collection<T>> topics,
-            Function<T, ?> key,
+            Function<T, String> key,
             Function<T, List<E>> partitions) {
         return (merged, parts) -> {
-            var byKey = new HashMap<Object, T>();
+            var byKey = new HashMap<String, T>();
             for (var topic : entries(parts, topics)) {
                 var first = byKey.putIfAbsent(key.apply(topic), topic);
                 if (first == null) {

@@ -22,6 +22,8 @@ import org.apache.kafka.common.protocol.Errors;
 
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /// Handles the requests that list, describe and delete the groups of this node.
 record GroupAdminHandlers(GroupService groups) {
@@ -34,7 +36,7 @@ record GroupAdminHandlers(GroupService groups) {
         var response = new ListGroupsResponseData();
         var _ =
                 groups.listLocal(call.caller(), GroupAdminHandlers::listing)
-                        .thenApply(all -> all.stream().filter(each -> matches(each, request)))
+                        .thenApply(all -> all.stream().filter(selection(request)))
                         .thenApply(matching -> response.setGroups(matching.toList()))
                         .exceptionally(
                                 _ ->
@@ -43,13 +45,16 @@ record GroupAdminHandlers(GroupService groups) {
                         .thenAccept(call::respond);
     }
 
-    private static boolean matches(ListedGroup group, ListGroupsRequestData request) {
-        return isOneOf(group.groupState(), request.statesFilter())
-                && isOneOf(group.groupType(), request.typesFilter());
+    private static Predicate<ListedGroup> selection(ListGroupsRequestData request) {
+        var isState = oneOf(request.statesFilter());
+        var isType = oneOf(request.typesFilter());
+        return group -> isState.test(group.groupState()) && isType.test(group.groupType());
     }
 
-    private static boolean isOneOf(String value, List<String> filter) {
-        return filter.isEmpty() || filter.stream().anyMatch(value::equalsIgnoreCase);
+    private static Predicate<String> oneOf(List<String> filter) {
+        var values = new TreeSet<String>(String.CASE_INSENSITIVE_ORDER);
+        values.addAll(filter);
+        return value -> values.isEmpty() || values.contains(value);
     }
 
     private static ListedGroup listing(GroupSnapshot group) {

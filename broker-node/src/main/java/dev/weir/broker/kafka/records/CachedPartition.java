@@ -19,6 +19,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalInt;
 
@@ -29,7 +30,18 @@ import java.util.OptionalInt;
 final class CachedPartition {
 
     /// Identifies a partition. Clients give either the topic name or the topic id, never both.
-    record Key(String topic, Uuid topicId, int partition) {}
+    /// It is ordered, so that hash maps stay fast if clients choose keys with equal hash codes.
+    record Key(String topic, Uuid topicId, int partition) implements Comparable<Key> {
+        private static final Comparator<Key> ORDER =
+                Comparator.comparingInt(Key::partition)
+                        .thenComparing(Key::topicId)
+                        .thenComparing(Key::topic);
+
+        @Override
+        public int compareTo(Key other) {
+            return ORDER.compare(this, other);
+        }
+    }
 
     /// The placeholder used between responses.
     private static final PartitionData NO_DATA = new PartitionData();

@@ -3,6 +3,7 @@ package dev.weir.broker.kafka.records;
 
 import dev.weir.broker.catalog.MetadataView;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.kafka.EntriesByKey;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
@@ -21,6 +22,7 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePart
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
 
+import java.util.Comparator;
 import java.util.Set;
 
 /// Handles `Metadata`: returns the brokers, and the leader, replicas and ISR of each partition of
@@ -29,6 +31,11 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
 
     /// The first version in which a response may omit the name of an unknown topic.
     private static final int NO_NAME_VERSION = 12;
+
+    private static final Comparator<MetadataRequestTopic> KEY_ORDER =
+            Comparator.comparing(MetadataRequestTopic::topicId)
+                    .thenComparing(
+                            MetadataRequestTopic::name, Comparator.nullsFirst(String::compareTo));
 
     private final KafkaClusterView node;
 
@@ -118,15 +125,15 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
                     .forEach(response.topics()::add);
         } else {
             // Remove duplicates, because each short name can expand to thousands of partitions.
-            requested.stream()
-                    .distinct()
+            new EntriesByKey<>(requested, KEY_ORDER).distinct().stream()
                     .map(topic -> topic(view, topic, unfenced))
                     .takeWhile(call::tryReserve)
                     .forEach(response.topics()::add);
         }
-        for (var name : notCreatable) {
-            var topic = response.topics().find(name);
-            if (topic != null && topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()) {
+        for (var topic : response.topics()) {
+            if (topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()
+                    && topic.name() != null
+                    && notCreatable.contains(topic.name())) {
                 topic.setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
             }
         }

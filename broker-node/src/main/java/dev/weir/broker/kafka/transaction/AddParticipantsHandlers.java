@@ -67,7 +67,7 @@ record AddParticipantsHandlers(LocalTransactionService transactions) {
     }
 
     /// Lists at most as many partitions as a transaction can have; a larger request has failed as a
-    /// whole. Kafka's hashed collections take quadratic time if they grow or their keys collide.
+    /// whole.
     private static AddPartitionsToTxnResponseData response(
             AddPartitionsToTxnRequestData request, Function<RequestedPartition, Errors> code) {
         var response = new AddPartitionsToTxnResponseData();
@@ -79,7 +79,7 @@ record AddParticipantsHandlers(LocalTransactionService transactions) {
             }
             remaining -= numbers.size();
             var name = new RequestedTopic.ByName(topic.name());
-            var results = new AddPartitionsToTxnPartitionResultCollection(numbers.size() + 1);
+            var results = new AddPartitionsToTxnPartitionResultCollection();
             for (int number : numbers) {
                 results.add(
                         new AddPartitionsToTxnPartitionResult()

@@ -12,6 +12,7 @@ import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TopicData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
 
+import java.util.LinkedHashMap;
 import java.util.concurrent.CompletableFuture;
 
 /// Handles `DescribeTransactions` (KIP-664) on any node, by asking the coordinator of each id.
@@ -52,17 +53,16 @@ record DescribeTransactionsHandler(TransactionService transactions)
                                         : -1)
                         .setProducerId(details.identity().producerId())
                         .setProducerEpoch(details.identity().epoch());
+        var topics = new LinkedHashMap<String, TopicData>();
         for (var participant : details.participants()) {
             if (openForMs.isEmpty() && !participant.isUnacknowledged()) {
                 continue;
             }
-            var topic = state.topics().find(participant.topic());
-            if (topic == null) {
-                topic = new TopicData().setTopic(participant.topic());
-                state.topics().add(topic);
-            }
-            topic.partitions().add(participant.partition());
+            topics.computeIfAbsent(participant.topic(), name -> new TopicData().setTopic(name))
+                    .partitions()
+                    .add(participant.partition());
         }
+        state.topics().addAll(topics.values());
         return state;
     }
 }

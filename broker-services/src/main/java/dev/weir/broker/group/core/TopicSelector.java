@@ -2,10 +2,11 @@
 package dev.weir.broker.group.core;
 
 /// One entry of a consumer group subscription: either a topic name or a regular expression that
-/// matches topic names.
+/// matches topic names. It is ordered, so that hash maps stay fast if clients choose names with
+/// equal hash codes.
 ///
 /// @param text the topic name or the pattern
-public record TopicSelector(String text, boolean isPattern) {
+public record TopicSelector(String text, boolean isPattern) implements Comparable<TopicSelector> {
 
     static TopicSelector topic(String name) {
         return new TopicSelector(name, false);
@@ -13,5 +14,12 @@ public record TopicSelector(String text, boolean isPattern) {
 
     static TopicSelector pattern(String pattern) {
         return new TopicSelector(pattern, true);
+    }
+
+    @Override
+    public int compareTo(TopicSelector other) {
+        return isPattern == other.isPattern
+                ? text.compareTo(other.text)
+                : Boolean.compare(isPattern, other.isPattern);
     }
 }

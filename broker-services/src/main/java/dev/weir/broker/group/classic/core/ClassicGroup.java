@@ -226,13 +226,7 @@ public final class ClassicGroup {
     private Optional<ClassicGroupError> validateJoin(
             ClassicRequest.Join request, @Nullable ClassicMemberSession existing) {
         var member = request.member();
-        boolean isWritable =
-                member.protocols().stream()
-                        .allMatch(
-                                protocol ->
-                                        member.withSelectedProtocol(protocol.name())
-                                                .fitsInRecord());
-        if (!isWritable) {
+        if (!member.protocols().stream().allMatch(member::fitsInRecordWith)) {
             return Optional.of(ClassicGroupError.TOO_LARGE);
         }
         boolean isFull =

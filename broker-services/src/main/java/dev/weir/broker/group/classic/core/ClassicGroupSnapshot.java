@@ -2,6 +2,7 @@
 package dev.weir.broker.group.classic.core;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -29,12 +30,18 @@ public record ClassicGroupSnapshot(
         members = List.copyOf(members);
     }
 
-    /// Returns whether any member subscribes to `topic` or has a subscription that cannot be
-    /// parsed.
-    public boolean maySubscribeTo(String topic) {
-        return members.stream()
-                .map(member -> topics(member.state()))
-                .anyMatch(topics -> topics.isEmpty() || topics.get().contains(topic));
+    /// Returns a test for the topics that a member subscribes to. It accepts every topic if a
+    /// subscription cannot be parsed.
+    public Predicate<String> possibleTopics() {
+        var subscribed = new HashSet<String>();
+        for (var member : members) {
+            var topics = topics(member.state());
+            if (topics.isEmpty()) {
+                return _ -> true;
+            }
+            subscribed.addAll(topics.get());
+        }
+        return subscribed::contains;
     }
 
     /// Returns the topics that a member subscribes to, or empty if they cannot be determined.

@@ -65,6 +65,11 @@ public record ClassicMember(
         return sizeBytes() <= MAX_BYTES;
     }
 
+    /// Returns whether the member fits into a record if the group selects `protocol`.
+    boolean fitsInRecordWith(ClassicProtocol protocol) {
+        return with(List.of(protocol), generation, assignment).fitsInRecord();
+    }
+
     /// Returns the persisted form of the member, which has only the selected protocol.
     ClassicMember withSelectedProtocol(String protocol) {
         return with(

@@ -8,8 +8,10 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// The member sessions of one classic group, in join order and indexed by member id and instance
 /// id.
@@ -116,24 +118,41 @@ final class ClassicMemberSessions {
     ///   new
     boolean hasCommonProtocol(
             Collection<ClassicProtocol> protocols, @Nullable ClassicMemberSession excluded) {
-        return protocols.stream().anyMatch(protocol -> isSupportedByAll(protocol.name(), excluded));
+        return !commonProtocols(protocols, excluded).isEmpty();
     }
 
-    private boolean isSupportedByAll(String protocol, @Nullable ClassicMemberSession excluded) {
-        return allMatch(
-                session ->
-                        session == excluded
-                                || session.member().protocols().stream()
-                                        .anyMatch(known -> known.name().equals(protocol)));
+    /// Returns the names of those `candidates` that all members except `excluded` support.
+    private Set<String> commonProtocols(
+            Collection<ClassicProtocol> candidates, @Nullable ClassicMemberSession excluded) {
+        var common = candidates.stream().map(ClassicProtocol::name).collect(Collectors.toSet());
+        for (var session : byId.values()) {
+            if (session != excluded) {
+                common = supported(session, common).collect(Collectors.toSet());
+            }
+        }
+        return common;
+    }
+
+    /// Returns those of `names` that a member supports, in the order of its preference.
+    private static Stream<String> supported(ClassicMemberSession session, Set<String> names) {
+        return session.member().protocols().stream()
+                .map(ClassicProtocol::name)
+                .filter(names::contains);
     }
 
     /// Returns the protocol that all members support and most prefer. A tie goes to the choice of
     /// the earliest member.
     String selectProtocol() {
         var votes = new LinkedHashMap<String, Integer>();
-        var isCommon = new HashMap<String, Boolean>();
+        var candidates =
+                byId.values().stream()
+                        .findFirst()
+                        .map(session -> session.member().protocols())
+                        .orElse(List.of());
+        var common = commonProtocols(candidates, null);
         for (var session : byId.values()) {
-            preferredProtocol(session, isCommon)
+            supported(session, common)
+                    .findFirst()
                     .ifPresent(name -> votes.merge(name, 1, Integer::sum));
         }
         int maxVotes = votes.values().stream().mapToInt(Integer::intValue).max().orElse(0);
@@ -142,16 +161,5 @@ final class ClassicMemberSessions {
                 .map(Map.Entry::getKey)
                 .findFirst()
                 .orElse("");
-    }
-
-    private Optional<String> preferredProtocol(
-            ClassicMemberSession session, Map<String, Boolean> isCommon) {
-        return session.member().protocols().stream()
-                .map(ClassicProtocol::name)
-                .filter(
-                        name ->
-                                isCommon.computeIfAbsent(
-                                        name, each -> isSupportedByAll(each, null)))
-                .findFirst();
     }
 }
