@@ -14,14 +14,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /// Finds all gRPC methods of the API, so that a new method or service cannot be overlooked.
-final class GrpcMethods {
+public final class GrpcMethods {
 
     private static final Map<String, Descriptors.MethodDescriptor> ALL = find();
 
     private GrpcMethods() {}
 
     /// Returns the public and internal methods by their full names.
-    static Map<String, Descriptors.MethodDescriptor> all() {
+    public static Map<String, Descriptors.MethodDescriptor> all() {
         return ALL;
     }
 
