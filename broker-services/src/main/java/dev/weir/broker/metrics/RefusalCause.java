@@ -30,7 +30,7 @@ public enum RefusalCause {
                     + " HTTP)"),
     /// Not logged, because health probes that keep their connections cause this all the time.
     LOGIN_TIMEOUT("the peer did not log in within 10 seconds"),
-    UNAUTHENTICATED_LIMIT("too many connections have not logged in, and it was among the oldest"),
+    UNAUTHENTICATED_LIMIT("too many connections have not logged in, and a newer one replaced it"),
     UNAUTHENTICATED_TRAFFIC("the peer sent more than is allowed before a login"),
     ADDRESS_LIMIT("its address has too many connections (max.connections.per.ip)"),
     CONNECTION_RATE("its address opens connections too often (quota connection_creation_rate)"),

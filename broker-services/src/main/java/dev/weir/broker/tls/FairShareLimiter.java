@@ -2,6 +2,7 @@
 package dev.weir.broker.tls;
 
 import java.net.InetAddress;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -39,8 +40,11 @@ public final class FairShareLimiter<C> {
         return add(address, connection, false);
     }
 
-    /// Like [#add], but a connection of the address that has the most replaces that address's
-    /// oldest one. Other clients behind the same proxy can then still connect.
+    /// Like [#add], but a new connection always replaces another one at the total limit, so that
+    /// other clients behind the same proxy can still connect.
+    ///
+    /// It replaces the connection of median age instead of the oldest. Otherwise none would stay
+    /// long enough to log in while many clients reconnect at once.
     public Optional<C> addReplacing(InetAddress address, C connection) {
         return add(address, connection, true);
     }
@@ -60,12 +64,24 @@ public final class FairShareLimiter<C> {
             if (!replacesOwn && largest.getValue().size() <= ownCount) {
                 return Optional.of(connection);
             }
-            evicted = largest.getValue().getFirst();
-            remove(largest.getKey(), evicted);
+            var loser = replacesOwn ? medianAddress(largest.getValue().size()) : largest;
+            evicted = replacesOwn ? median(loser.getValue()) : loser.getValue().getFirst();
+            remove(loser.getKey(), evicted);
         }
         counted.computeIfAbsent(address, _ -> new LinkedHashSet<>()).add(connection);
         count++;
         return Optional.ofNullable(evicted);
+    }
+
+    private Map.Entry<InetAddress, LinkedHashSet<C>> medianAddress(int connections) {
+        return median(
+                counted.entrySet().stream()
+                        .filter(entry -> entry.getValue().size() == connections)
+                        .toList());
+    }
+
+    private static <T> T median(Collection<T> ordered) {
+        return ordered.stream().skip(ordered.size() / 2).findFirst().orElseThrow();
     }
 
     /// Stops counting a connection. Has no effect if it is not counted.

@@ -136,7 +136,7 @@ class ConnectionAdmissionTest {
         assertThat(whoAmI(withPassword(channel(node, trust), PASSWORD))).isEqualTo("alice");
         assertThat(logsIn(anonymous, node)).isTrue();
         assertThat(node.refusals(RefusalCause.UNAUTHENTICATED_LIMIT)).isPositive();
-        TlsPeer.readToEnd(idle.getFirst());
+        TlsPeer.readToEnd(idle.get(MAX_PENDING));
     }
 
     @Test
