@@ -110,7 +110,8 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
                 refuse(connection);
                 return;
             }
-            served.connections().add(connection, peer);
+            served.connections()
+                    .add(connection, peer, () -> ConnectionSlot.principalOf(connection));
         }
         if (sockets != null) {
             var limit = sockets.add(peer.getAddress());

@@ -86,6 +86,17 @@ public final class ConnectionSlot {
         return Objects.requireNonNull(connection.attr(KEY).get());
     }
 
+    /// Returns the client for which a connection is admitted, or null if it is not admitted.
+    public static @Nullable Principal principalOf(Channel connection) {
+        // Reading the attribute would create it.
+        var slot = connection.hasAttr(KEY) ? connection.attr(KEY).get() : null;
+        return slot == null ? null : slot.principal();
+    }
+
+    private synchronized @Nullable Principal principal() {
+        return principal;
+    }
+
     /// Counts the connection for a client that has authenticated. Only the first call has an
     /// effect, so a proxy's connection counts for its first user.
     ///

@@ -3,7 +3,7 @@ package dev.weir.broker.net;
 
 /// A snapshot of one connection to a node's client listener. Immutable.
 ///
-/// @param user that of the latest request; empty if unknown
+/// @param user that of the latest request, or else of the login; empty if unknown
 /// @param address the client's IP address
 /// @param protocol empty before the first request
 /// @param clientId that of the latest request, or its beginning; not sanitized

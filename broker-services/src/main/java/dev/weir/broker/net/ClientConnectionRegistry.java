@@ -17,6 +17,7 @@ import java.net.InetSocketAddress;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Tracks the open connections of a node's client listener, and closes those of blocked users. The
@@ -37,8 +38,12 @@ public final class ClientConnectionRegistry implements ImageListener {
     }
 
     /// Tracks a new connection until it is closed.
-    public void add(Channel connection, InetSocketAddress peer) {
-        var entry = new Entry(connection, peer);
+    ///
+    /// @param firstLogin returns the client for which the connection counts, or null. It identifies
+    ///   a connection that has logged in but sends no request. Called on any thread
+    public void add(
+            Channel connection, InetSocketAddress peer, Supplier<@Nullable Principal> firstLogin) {
+        var entry = new Entry(connection, peer, firstLogin);
         connection.attr(ENTRY).set(entry);
         entries.add(entry);
         connection.closeFuture().addListener(_ -> entries.remove(entry));
@@ -88,20 +93,27 @@ public final class ClientConnectionRegistry implements ImageListener {
 
         private final Channel channel;
         private final InetSocketAddress peer;
+        private final Supplier<@Nullable Principal> firstLogin;
         private final long acceptedMs = StreamTimer.nowMs();
         private volatile String protocol = "";
         private volatile @Nullable RequestContext caller;
 
-        Entry(Channel channel, InetSocketAddress peer) {
+        Entry(Channel channel, InetSocketAddress peer, Supplier<@Nullable Principal> firstLogin) {
             this.channel = channel;
             this.peer = peer;
+            this.firstLogin = firstLogin;
+        }
+
+        private boolean isBlocked(@Nullable Principal client) {
+            return client instanceof Principal.User(var name) && blockedUsers.contains(name);
         }
 
         void closeIfBlocked() {
+            if (blockedUsers.isEmpty()) {
+                return;
+            }
             var current = caller;
-            if (current != null
-                    && current.principal() instanceof Principal.User(var name)
-                    && blockedUsers.contains(name)) {
+            if ((current != null && isBlocked(current.principal())) || isBlocked(firstLogin.get())) {
                 try {
                     // Bypasses the pipeline, whose handlers would wait for the client.
                     channel.eventLoop()
@@ -115,10 +127,16 @@ public final class ClientConnectionRegistry implements ImageListener {
         ClientConnection describe(long nowMs) {
             var current = caller;
             var clientId = current == null ? "" : current.clientId();
+            var latest = current == null ? null : current.principal();
+            var first = firstLogin.get();
+            var client =
+                    first != null && (latest == null || latest.equals(Principal.ANONYMOUS))
+                            ? first
+                            : latest;
             return new ClientConnection(
                     nodeId,
-                    current == null ? "" : current.principal().name(),
-                    current != null && !(current.principal() instanceof Principal.User),
+                    client == null ? "" : client.name(),
+                    client != null && !(client instanceof Principal.User),
                     peer.getAddress().getHostAddress(),
                     peer.getPort(),
                     protocol,

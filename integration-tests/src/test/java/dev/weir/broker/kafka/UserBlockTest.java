@@ -26,6 +26,8 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
@@ -178,6 +180,23 @@ class UserBlockTest {
         assertThat(admin("user unblock alice")).isEqualTo("unblocked user alice\n");
 
         assertThat(whoAmI(fixture.channel(certificate))).isEqualTo("alice");
+    }
+
+    @Test
+    void connectionThatOnlyPresentsACertificateIsListedAndClosed() throws Exception {
+        var certificate = fixture.certificate("frank", VALIDITY);
+        try (var idle = new RawKafkaClient(fixture.socket(certificate))) {
+            idle.call(
+                    KafkaApi.API_VERSIONS,
+                    0,
+                    new ApiVersionsRequestData(),
+                    new ApiVersionsResponseData());
+            assertThat(connections(1, "frank")).hasSize(1);
+
+            admin("user block frank");
+
+            assertThat(idle.isClosed()).isTrue();
+        }
     }
 
     @Test
