@@ -13,6 +13,7 @@ import dev.weir.broker.security.TestAcls;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -179,7 +180,7 @@ class DelegatedAdministrationTest {
     }
 
     @Test
-    void aclForADistinguishedNameAppliesOrIsRefused() {
+    void aclForADistinguishedNameAppliesOrItsAuthorIsTold() throws Exception {
         var app =
                 AUTHORITY.issue(
                         directory.resolve("app"),
@@ -190,6 +191,20 @@ class DelegatedAdministrationTest {
         assertThat(as(app, "user whoami").succeeded()).isEqualTo("CN=app,OU=prod\n");
         admin("acl grant CN=app,OU=prod --operation describe --topic payments");
         assertThat(as(app, "topic list").succeeded()).contains("payments");
-        assertRefused(adminProfile, "to the user 'app'", "acl deny CN=app --read payments");
+
+        try (var kafka = Admin.create(KafkaTlsSettings.of(address(), adminProfile))) {
+            for (var name : List.of("CN=app", "node-7")) {
+                var acl = List.of(TestAcls.binding(name + " DENY READ TOPIC payments"));
+                assertThatThrownBy(() -> kafka.createAcls(acl).all().get())
+                        .hasCauseInstanceOf(InvalidRequestException.class);
+
+                var warned = as(adminProfile, "acl deny " + name + " --read payments");
+                assertThat(warned.succeeded()).contains(name);
+                assertThat(warned.err())
+                        .contains("may have no effect")
+                        .contains(name.equals("node-7") ? "reserved" : "to the user 'app'");
+                kafka.createAcls(acl).all().get();
+            }
+        }
     }
 }

@@ -205,6 +205,7 @@ class SecurityCommandsTest {
         admin("acl grant frank --operation describe --cluster").succeeded();
         admin("acl grant frank --operation read,describe-configs --topic payments").succeeded();
         admin("acl deny frank --write pay* --host ::1").succeeded();
+        admin("acl grant CN=app,OU=prod --role owner --topic app-*").succeeded();
         admin("quota set --default-user --client-id reports --consumer-byte-rate 5MiB").succeeded();
         admin("quota set --ip ::2 --connection-creation-rate 5").succeeded();
         admin("user block mallory").succeeded();
@@ -231,7 +232,11 @@ class SecurityCommandsTest {
             assertThat(rows(run(target, "acl list"))).isEmpty();
             assertThat(rows(run(target, "quota list"))).isEmpty();
 
-            assertFails(run(target, "backup restore " + backup), 0, "no passwords");
+            assertFails(
+                    run(target, "backup restore " + backup),
+                    0,
+                    "no passwords",
+                    "'CN=app,OU=prod' is a distinguished name");
 
             assertThat(rows(run(target, "acl list"))).isEqualTo(rows(admin("acl list")));
             assertThat(rows(run(target, "quota list"))).isEqualTo(rows(admin("quota list")));

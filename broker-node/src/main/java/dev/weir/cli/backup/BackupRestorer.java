@@ -99,7 +99,7 @@ public final class BackupRestorer {
             retrier.run("configure topic " + topic.backup().name(), () -> finish(topic));
         }
         // Any earlier, the quotas would slow down the restore itself.
-        new SecurityCopier(admin, retrier).write(plan.security());
+        new SecurityCopier(admin, retrier).write(plan.security()).forEach(listener::onWarning);
         retrier.run(
                 "mark the restore as complete",
                 () ->

@@ -17,6 +17,7 @@ import dev.weir.client.SecurityAdmin;
 import dev.weir.metadata.security.Acl;
 
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -90,9 +91,19 @@ final class SecurityCopier {
     /// that change nothing.
     void requireWritable(SecurityBackup backup) {
         if (!backup.acls().isEmpty()) {
-            // The principal of an ACL always has a type.
-            var matchesNothing = AclBindingFilter.newBuilder().setPrincipal("none").build();
-            retrier.run("restore the ACLs", () -> admin.deleteAcls(List.of(matchesNothing)));
+            // The principal of an ACL always has a type. Some operations need a feature level.
+            var matchNothing =
+                    backup.acls().stream()
+                            .map(acl -> AclOperation.valueOf(acl.operation()))
+                            .distinct()
+                            .map(
+                                    operation ->
+                                            AclBindingFilter.newBuilder()
+                                                    .setPrincipal("none")
+                                                    .setOperation(operation)
+                                                    .build())
+                            .toList();
+            retrier.run("restore the ACLs", () -> admin.deleteAcls(matchNothing));
         }
         if (!backup.blockedUsers().isEmpty()) {
             var nobody = List.of(UUID.randomUUID().toString());
@@ -105,8 +116,8 @@ final class SecurityCopier {
     }
 
     /// Blocks the users, sets the quotas and creates the missing ACLs, beginning with those that
-    /// deny. Idempotent.
-    void write(SecurityBackup backup) {
+    /// deny. Idempotent. Returns the cluster's warnings about the ACLs.
+    List<String> write(SecurityBackup backup) {
         backup.blockedUsers().stream()
                 .gather(Gatherers.windowFixed(ITEMS_PER_REQUEST))
                 .forEachOrdered(
@@ -121,6 +132,7 @@ final class SecurityCopier {
                         changes ->
                                 retrier.run(
                                         "restore the quotas", () -> admin.alterQuotas(changes)));
+        var warnings = new LinkedHashSet<String>();
         backup.acls().stream()
                 .map(SecurityCopier::binding)
                 .sorted(
@@ -128,7 +140,13 @@ final class SecurityCopier {
                                 acl -> acl.getPermission() == AclPermission.ACL_PERMISSION_ALLOW))
                 .gather(Gatherers.windowFixed(ITEMS_PER_REQUEST))
                 .forEachOrdered(
-                        acls -> retrier.run("restore the ACLs", () -> admin.createAcls(acls)));
+                        acls ->
+                                warnings.addAll(
+                                        retrier.call(
+                                                        "restore the ACLs",
+                                                        () -> admin.createAcls(acls))
+                                                .getWarningsList()));
+        return List.copyOf(warnings);
     }
 
     /// Returns empty for a node of a version without security, whose cluster cannot have ACLs.

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Creates, deletes and lists ACLs. Changes require `ALTER` on the cluster and lists `DESCRIBE`, as
@@ -37,9 +38,21 @@ public final class AclService {
                             filter -> filter.permission().equals(Optional.of(AclPermission.DENY))),
                     SecurityCommand.MAX_ITEMS);
 
+    private static final ItemType<Acl> ACLS =
+            new ItemType<>(
+                    acl -> SecurityValidator.acl(acl).or(() -> checkHost(acl.host())),
+                    Comparator.comparing(acl -> acl.permission() == AclPermission.ALLOW),
+                    SecurityCommand.MAX_ACLS);
+    private static final int MAX_WARNINGS = 10;
+
     private final AccessControl access;
     private final SecurityCommandSubmitter commands;
     private final CertificateUserMapper certificates;
+
+    /// The result of creating ACLs.
+    ///
+    /// @param warnings why some of the ACLs may apply to nobody, for up to ten principals
+    public record Creation(long metadataOffset, List<String> warnings) {}
 
     /// The result of deleting ACLs.
     ///
@@ -58,19 +71,45 @@ public final class AclService {
 
     /// Creates the valid ACLs, and reports `INVALID_REQUEST` for the others. An ACL that exists
     /// already succeeds. Hosts are stored in canonical form.
+    ///
+    /// Kafka's response has no place for a warning, so this also refuses a new ACL about which
+    /// [#createAll] would warn.
     public CompletionStage<ItemOutcomes> create(List<Acl> acls, RequestContext caller) {
+        var existing = commands.image().security().acls();
+        Function<Acl, Optional<String>> unusable =
+                acl -> existing.contains(acl) ? Optional.empty() : findUnusable(acl.principal());
+        var strict =
+                new ItemType<Acl>(
+                        acl -> ACLS.validator().apply(acl).or(() -> unusable.apply(acl)),
+                        ACLS.order(),
+                        ACLS.perCommand());
+        return submit(acls, strict, caller);
+    }
+
+    private CompletionStage<ItemOutcomes> submit(
+            List<Acl> acls, ItemType<Acl> type, RequestContext caller) {
         var authority = authority(Operation.ALTER, caller);
         var canonical = acls.stream().map(acl -> acl.withHost(canonicalHost(acl.host()))).toList();
         authority.requireCreatable(canonical);
         commands.requireSupported(acls.stream().map(Acl::operation));
-        return commands.submitAll(canonical, aclType(), SecurityCommand.CreateAcls::new, caller);
+        return commands.submitAll(canonical, type, SecurityCommand.CreateAcls::new, caller);
     }
 
-    /// Like [#create], but changes nothing if an ACL is invalid. Returns the metadata offset.
-    public CompletionStage<Long> createAll(List<Acl> acls, RequestContext caller) {
+    /// Like [#create], but changes nothing if an ACL is invalid. An ACL for a name under which
+    /// nobody may be able to log in only causes a warning, so that any backup can be restored.
+    public CompletionStage<Creation> createAll(List<Acl> acls, RequestContext caller) {
         var _ = authority(Operation.ALTER, caller);
-        aclType().requireValid(acls, "acls");
-        return create(acls, caller).thenApply(ItemOutcomes::requireSuccess);
+        ACLS.requireValid(acls, "acls");
+        var warnings =
+                acls.stream()
+                        .map(Acl::principal)
+                        .distinct()
+                        .flatMap(principal -> findUnusable(principal).stream())
+                        .limit(MAX_WARNINGS)
+                        .map(cause -> "an ACL may have no effect: " + cause)
+                        .toList();
+        return submit(acls, ACLS, caller)
+                .thenApply(outcomes -> new Creation(outcomes.requireSuccess(), warnings));
     }
 
     /// Deletes the ACLs that match any valid filter, and reports `INVALID_REQUEST` for the others.
@@ -146,20 +185,13 @@ public final class AclService {
         return AclAuthority.require(access, caller, onCluster, commands.image().security().acls());
     }
 
-    private ItemType<Acl> aclType() {
-        return new ItemType<>(
-                acl ->
-                        SecurityValidator.acl(acl)
-                                .or(() -> checkHost(acl.host()))
-                                .or(() -> checkDistinguishedName(acl.principal())),
-                Comparator.comparing(acl -> acl.permission() == AclPermission.ALLOW),
-                SecurityCommand.MAX_ACLS);
-    }
-
-    /// Kafka's principal of a certificate is its subject. An ACL that was written for that would
-    /// silently have no effect, and Kafka's response has no place for a warning.
-    private Optional<String> checkDistinguishedName(String principal) {
+    /// Returns why nobody may be able to log in as a valid principal. Kafka's principal of a
+    /// certificate is its subject, so an ACL that was written for that would have no effect.
+    private Optional<String> findUnusable(String principal) {
         var user = principal.substring(Acl.USER_PREFIX.length());
+        if (SecurityValidator.isNodeName(user)) {
+            return SecurityValidator.userName(user);
+        }
         return user.contains("=") && commands.image().security().credentialsOf(user).isEmpty()
                 ? certificates.findMismatch(user)
                 : Optional.empty();

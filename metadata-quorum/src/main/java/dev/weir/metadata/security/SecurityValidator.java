@@ -194,9 +194,11 @@ public final class SecurityValidator {
                                                     + "' must have the form User:NAME, or be User:*"
                                                     + " for all users"));
         }
-        return principal.equals(Acl.ANY_USER)
-                ? Optional.empty()
-                : userName(principal.substring(Acl.USER_PREFIX.length()));
+        // A backup may have ACLs from before the names of nodes were reserved.
+        var user = principal.substring(Acl.USER_PREFIX.length());
+        return principal.equals(Acl.ANY_USER) || isNodeName(user)
+                ? name("user name", user)
+                : userName(user);
     }
 
     private static Optional<String> quotaName(String noun, QuotaEntity.Part part) {

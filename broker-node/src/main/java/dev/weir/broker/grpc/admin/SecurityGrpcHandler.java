@@ -198,9 +198,10 @@ public final class SecurityGrpcHandler extends SecurityServiceGrpc.SecurityServi
                                                 .toList(),
                                         caller)
                                 .thenApply(
-                                        offset ->
+                                        created ->
                                                 CreateAclsResponse.newBuilder()
-                                                        .setMetadataOffset(offset)
+                                                        .setMetadataOffset(created.metadataOffset())
+                                                        .addAllWarnings(created.warnings())
                                                         .addAllWarnings(warnings(caller))
                                                         .build()));
     }
