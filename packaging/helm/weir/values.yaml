@@ -46,7 +46,8 @@ service:
 # Closes the quorum and internal ports to everything but the nodes.
 networkPolicy:
   enabled: true
-  # The sources that may reach the client port and the metrics port, as NetworkPolicy peers. An empty list allows all.
+  # The sources that may reach the client and console ports, and the metrics port, as NetworkPolicy peers. An empty list
+  # allows all.
   clientsFrom: []
   metricsFrom: []
 

@@ -1,4 +1,6 @@
-{{- if .Values.networkPolicy.enabled }}
+{{- /* With --reuse-values, a release of an earlier chart has no networkPolicy. */}}
+{{- if (.Values.networkPolicy).enabled }}
+{{- $console := get (include "weir.config" . | fromYaml) "console.address" | regexFind "[0-9]+$" | default 9404 }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -17,6 +19,7 @@ spec:
     - from: {{ toJson .Values.networkPolicy.clientsFrom }}
       ports:
         - {port: 9400}
+        - {port: {{ $console }}}
     - from: {{ toJson .Values.networkPolicy.metricsFrom }}
       ports:
         - {port: 9403}

@@ -59,7 +59,7 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
             {{- range $key, $value := $config }}
-            {{- if not (hasKey $.Values.secretConfig $key) }}
+            {{- if not (hasKey ($.Values.secretConfig | default dict) $key) }}
             - name: WEIR_{{ $key | upper | replace "." "_" }}
               value: {{ $value | quote }}
             {{- end }}

@@ -65,6 +65,20 @@ class DeploymentFilesIT {
     }
 
     @Test
+    void networkPolicyAdmitsClientsToTheConsole() {
+        assertThat(render("{\"config\": {\"console.address\": \"0.0.0.0:8443\"}}"))
+                .contains("{port: 8443}");
+    }
+
+    /// `helm upgrade --reuse-values` ignores the defaults of the new chart.
+    @Test
+    void chartAcceptsTheValuesOfAnEarlierRelease() {
+        assertThat(render("{\"secretConfig\": null, \"networkPolicy\": null}"))
+                .contains("kind: StatefulSet")
+                .doesNotContain("kind: NetworkPolicy");
+    }
+
+    @Test
     void composeFileConfiguresThreeNodesOfThisVersion() throws IOException {
         var json =
                 ShellCommand.run(
