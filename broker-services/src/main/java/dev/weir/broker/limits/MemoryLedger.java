@@ -18,6 +18,9 @@ final class MemoryLedger {
     private final Map<ResourceOwner, Long> excess = new HashMap<>();
     private long excessBytes;
 
+    /// The part of each address's share that its clients without an id hold.
+    private final Map<ResourceOwner, Long> withoutClientId = new HashMap<>();
+
     MemoryLedger(long limitBytes) {
         this.shares = new FairShare(limitBytes);
     }
@@ -30,6 +33,14 @@ final class MemoryLedger {
     /// Counts bytes that the owner's share [admits][#admits].
     void addToShare(ResourceOwner owner, long bytes) {
         shares.add(owner, bytes);
+        if (bytes != 0 && isAddressWithoutClientId(owner)) {
+            withoutClientId.merge(
+                    owner, bytes, (before, more) -> before + more == 0 ? null : before + more);
+        }
+    }
+
+    private static boolean isAddressWithoutClientId(ResourceOwner owner) {
+        return owner.kind() == ResourceOwner.Kind.ADDRESS && owner.clientId().isEmpty();
     }
 
     void addToExcess(ResourceOwner owner, long bytes) {
@@ -55,7 +66,7 @@ final class MemoryLedger {
     void subtract(ResourceOwner owner, long bytes) {
         long ownExcess = excessOf(owner);
         long fromExcess = Math.min(bytes, ownExcess);
-        shares.add(owner, fromExcess - bytes);
+        addToShare(owner, fromExcess - bytes);
         if (fromExcess > 0) {
             excessBytes -= fromExcess;
             if (fromExcess == ownExcess) {
@@ -84,8 +95,14 @@ final class MemoryLedger {
         return shares.used() + excessBytes;
     }
 
+    /// Returns the bytes that the owner itself holds. Those of an address exclude its client ids,
+    /// which have their own queues and would never release everything at once.
     long usedBy(ResourceOwner owner) {
-        return shares.usedBy(owner) + excessOf(owner);
+        long sharedBytes =
+                isAddressWithoutClientId(owner)
+                        ? withoutClientId.getOrDefault(owner, 0L)
+                        : shares.usedBy(owner);
+        return sharedBytes + excessOf(owner);
     }
 
     /// Returns the bytes of all owners, including their excess, in a new object.

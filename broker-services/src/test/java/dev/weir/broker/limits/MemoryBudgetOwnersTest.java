@@ -70,6 +70,21 @@ class MemoryBudgetOwnersTest {
     }
 
     @Test
+    void clientWithoutAnIdDoesNotWaitForTheOtherClientsOfItsAddress() {
+        assertThat(budget.forOwner(ResourceOwner.address("host", "a")).tryAcquire(400)).isTrue();
+        assertThat(budget.forOwner(ResourceOwner.address("host", "b")).tryAcquire(350)).isTrue();
+        var unnamed = budget.forOwner(ResourceOwner.address("host", ""));
+        assertThat(unnamed.tryAcquire(40)).isTrue();
+
+        unnamed.await(30, () -> ran.add("unnamed"));
+        assertThat(ran).isEmpty();
+        unnamed.release(40);
+        assertThat(ran).containsExactly("unnamed");
+
+        assertThat(unnamed.tryAcquire(300)).isTrue();
+    }
+
+    @Test
     void oversizedRequestWaitsWhileTheNodeItselfHoldsMoreThanTheLimit() {
         budget.charge(1_001);
         small.await(10, () -> ran.add("small"));
