@@ -23,6 +23,12 @@ public final class KafkaDecoderFuzzTarget {
 
     private KafkaDecoderFuzzTarget() {}
 
+    /// Loads the classes before the first input, whose timeout would otherwise include the time
+    /// for their instrumentation.
+    public static void fuzzerInitialize() {
+        var _ = ApiMessageType.values();
+    }
+
     /// Decodes a request without its length prefix.
     public static void fuzzerTestOneInput(byte[] input) {
         var _ = decode(input);

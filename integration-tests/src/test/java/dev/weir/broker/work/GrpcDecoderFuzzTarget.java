@@ -40,6 +40,12 @@ public final class GrpcDecoderFuzzTarget {
 
     private GrpcDecoderFuzzTarget() {}
 
+    /// Loads the classes before the first input, whose timeout would otherwise include the time
+    /// for their instrumentation.
+    public static void fuzzerInitialize() {
+        var _ = PARSERS.size();
+    }
+
     /// Decodes a message or a batch.
     public static void fuzzerTestOneInput(byte[] input) {
         var _ = decode(input);
