@@ -14,13 +14,17 @@ final class HttpServerDefaults {
             Map.of(
                     // Otherwise each response on a keep-alive connection waits 40 ms for a delayed
                     // ACK.
-                    "sun.net.httpserver.nodelay", "true",
+                    "sun.net.httpserver.nodelay",
+                    "true",
                     // The time limit for receiving a request, in seconds, so that a partial request
                     // cannot hold a connection.
-                    "sun.net.httpserver.maxReqTime", "30",
+                    "sun.net.httpserver.maxReqTime",
+                    "30",
                     // The request line and the headers, in bytes, as with TLS.
-                    "sun.net.httpserver.maxReqHeaderSize", String.valueOf(48 << 10),
-                    "jdk.httpserver.maxConnections", String.valueOf(HttpListener.MAX_CONNECTIONS));
+                    "sun.net.httpserver.maxReqHeaderSize",
+                    String.valueOf(48 << 10),
+                    "jdk.httpserver.maxConnections",
+                    String.valueOf(HttpListener.MAX_CONNECTIONS));
 
     private HttpServerDefaults() {}
 

@@ -23,13 +23,13 @@ import java.util.Map;
 ///
 /// [#heapShares] and [#directShares] are the two tables of shares. The JVM limits direct memory to
 /// the size of the heap. In each table, what the fixed shares leave is the limit of a
-/// [ParentMemoryBudget]. The budgets below a parent have limits of their own, which keep one kind of
-/// traffic from delaying another and may add up to more than the parent.
+/// [ParentMemoryBudget]. The budgets below a parent have limits of their own, which keep one kind
+/// of traffic from delaying another and may add up to more than the parent.
 ///
-/// These limits are multiples of `unitBytes`. `in.flight.memory.percent` of the heap is divided into
-/// thirds: produce requests from clients, those that other nodes forward, and batches replicated
-/// from leaders. A [MemoryBudget] may hold twice its limit when its queue is full, so the unit is
-/// half of a third.
+/// These limits are multiples of `unitBytes`. `in.flight.memory.percent` of the heap is divided
+/// into thirds: produce requests from clients, those that other nodes forward, and batches
+/// replicated from leaders. A [MemoryBudget] may hold twice its limit when its queue is full, so
+/// the unit is half of a third.
 record MemoryLimits(long heapBytes, long unitBytes) {
 
     /// Consumer groups get an eighth, so that a node can also take over those of two failed nodes.
@@ -131,8 +131,8 @@ record MemoryLimits(long heapBytes, long unitBytes) {
         return shares;
     }
 
-    /// Returns the part of the heap's parent budget that `replicas` partition replicas take. A third
-    /// always remains for requests.
+    /// Returns the part of the heap's parent budget that `replicas` partition replicas take. A
+    /// third always remains for requests.
     long replicaBytes(int replicas) {
         return Math.min(
                 (long) replicas * TopicMemory.REPLICA_BYTES, parentBytes(heapShares()) / 3 * 2);
@@ -171,7 +171,8 @@ record MemoryLimits(long heapBytes, long unitBytes) {
         var direct = new BudgetTree("in-flight-buffers", parentBytes(directShares()), registry);
         // A response never waits for memory, so the listeners cannot deadlock by sharing it.
         var responses =
-                new ResponseMemoryLimiter(heap.add("responses", responseBytes()), StreamTimer::nowMs);
+                new ResponseMemoryLimiter(
+                        heap.add("responses", responseBytes()), StreamTimer::nowMs);
         return new ServiceWiring.Budgets(
                 new ListenerMemoryBudgets(
                         heap.add("produce-requests", unitBytes),

@@ -88,7 +88,10 @@ final class AclOptions {
                             + " manages their ACLs.")
     private @Nullable String role;
 
-    @Option(names = "--topic", paramLabel = "TOPIC", description = "A topic for --operation or --role.")
+    @Option(
+            names = "--topic",
+            paramLabel = "TOPIC",
+            description = "A topic for --operation or --role.")
     private List<String> topics = List.of();
 
     @Option(
@@ -222,7 +225,8 @@ final class AclOptions {
 
     private List<AclBinding> ofRole(String name) {
         if (isCluster || !operations.isEmpty() || !readTopics.isEmpty() || !writeTopics.isEmpty()) {
-            throw invalid("--role cannot be combined with --read, --write, --operation or --cluster");
+            throw invalid(
+                    "--role cannot be combined with --read, --write, --operation or --cluster");
         }
         boolean hasResources =
                 !topics.isEmpty() || !groups.isEmpty() || !transactionalIds.isEmpty();

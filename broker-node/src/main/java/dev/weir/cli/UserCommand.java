@@ -112,7 +112,9 @@ final class UserCommand extends Subcommand.Group {
                     currentFile == null
                             ? security.setPassword(name, password.read(name))
                             : security.changeOwnPassword(
-                                    name, PasswordOption.readFrom(currentFile), password.read(name));
+                                    name,
+                                    PasswordOption.readFrom(currentFile),
+                                    password.read(name));
             var warnings = response.getWarningsList();
             warn(warnings);
             print(

@@ -80,14 +80,14 @@ class PackageDependenciesTest {
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Protocol adapters.
-                    "grpc: admission admin audit catalog config coordinator error explain fetch group health"
-                            + " limits metadata metrics net problem produce reassignment routing"
-                            + " security status tls transact transaction GRPC",
-                    "console: admission catalog error fetch limits metadata metrics net resend security tls"
-                            + " GRPC",
-                    "kafka: admission admin catalog config coordinator error explain fetch gateway group"
-                            + " limits metadata metrics net produce reassignment routing security"
-                            + " transaction");
+                    "grpc: admission admin audit catalog config coordinator error explain fetch"
+                        + " group health limits metadata metrics net problem produce reassignment"
+                        + " routing security status tls transact transaction GRPC",
+                    "console: admission catalog error fetch limits metadata metrics net resend"
+                            + " security tls GRPC",
+                    "kafka: admission admin catalog config coordinator error explain fetch gateway"
+                        + " group limits metadata metrics net produce reassignment routing security"
+                        + " transaction");
 
     private static Map<String, Set<String>> rows(String... rows) {
         return Arrays.stream(rows)

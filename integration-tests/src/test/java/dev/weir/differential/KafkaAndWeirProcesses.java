@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.differential;
 
-import org.apache.kafka.common.Uuid;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -10,6 +8,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.ObjectMapper;
 
 import dev.weir.testkit.FreePorts;
+
+import org.apache.kafka.common.Uuid;
 
 import java.io.File;
 import java.io.IOException;

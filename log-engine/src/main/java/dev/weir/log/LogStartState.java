@@ -17,8 +17,8 @@ import java.util.function.LongPredicate;
 /// files below it that are never read and that the next recovery deletes. The only other change is
 /// a reset, for which [SegmentedLog] writes the checkpoint itself.
 ///
-/// Not thread-safe: used only by the log's writer, except for [#offset] and [#retainProducers].
-/// A [LogStartCheckpoint] runs on another thread.
+/// Not thread-safe: used only by the log's writer, except for [#offset] and [#retainProducers]. A
+/// [LogStartCheckpoint] runs on another thread.
 final class LogStartState {
 
     /// A snapshot up to this size is not worth shrinking.

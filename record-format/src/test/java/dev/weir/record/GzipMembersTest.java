@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.record;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +24,8 @@ class GzipMembersTest {
         block.writeBytes(member("last"));
         block.writeBytes(empty);
 
-        try (var in = Codecs.decompressing(Compression.GZIP, ByteBuffer.wrap(block.toByteArray()))) {
+        try (var in =
+                Codecs.decompressing(Compression.GZIP, ByteBuffer.wrap(block.toByteArray()))) {
             assertThat(new String(in.readAllBytes(), UTF_8)).isEqualTo("first last");
         }
     }

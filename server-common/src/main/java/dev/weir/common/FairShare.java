@@ -97,7 +97,8 @@ public final class FairShare {
 
     private static void add(Map<ResourceOwner, Long> amounts, ResourceOwner owner, long change) {
         if (change != 0) {
-            amounts.merge(owner, change, (before, more) -> before + more == 0 ? null : before + more);
+            amounts.merge(
+                    owner, change, (before, more) -> before + more == 0 ? null : before + more);
         }
     }
 

@@ -61,7 +61,8 @@ final class TransactionMutations {
                                     "the producer id stays when its epochs have run out",
                                     "X5 X4 X8 H",
                                     "TransactionalIdCoordinator",
-                                    "new ProducerIdentity(context.newProducerId(resourceOwner()), (short) 1)",
+                                    "new ProducerIdentity(context.newProducerId(resourceOwner()),"
+                                            + " (short) 1)",
                                     "identity")
                             .withLikelySeed(2),
                     // KAFKA-20357.

@@ -52,7 +52,8 @@ public final class HttpsListener implements HttpListener {
             HttpHandler handler,
             AuthenticationService authentication,
             TlsAcceptor tls) {
-        this.admission = ConnectionAdmission.ofHttp(MAX_CONNECTIONS, authentication, tls.refusals());
+        this.admission =
+                ConnectionAdmission.ofHttp(MAX_CONNECTIONS, authentication, tls.refusals());
         this.tls = tls;
         this.handler = handler;
         var threads = new DefaultThreadFactory("weir-https", true);

@@ -18,7 +18,8 @@ final class RequestFrame {
     /// The array is not divided into steps below this size.
     private static final int MIN_DIVIDED_BYTES = 256;
 
-    /// Up to this size, the array grows in large steps, so that ordinary requests are hardly copied.
+    /// Up to this size, the array grows in large steps, so that ordinary requests are hardly
+    /// copied.
     private static final int MAX_ORDINARY_BYTES = 2 << 20;
 
     private static final int ORDINARY_GROWTH_FACTOR = 8;
@@ -86,8 +87,8 @@ final class RequestFrame {
         return receivedBytes - bytesAtWaitStart;
     }
 
-    /// Returns the size that the array has after `source` has been appended: at most eight times the
-    /// bytes that have arrived, or twice as many if it is large. The steps are fractions of the
+    /// Returns the size that the array has after `source` has been appended: at most eight times
+    /// the bytes that have arrived, or twice as many if it is large. The steps are fractions of the
     /// final size, so the last one copies no more than such a fraction.
     int arrayBytesFor(ByteBuf source) {
         if (storedBytes < bytes.length) {

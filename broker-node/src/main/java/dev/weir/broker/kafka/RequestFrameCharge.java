@@ -41,7 +41,8 @@ final class RequestFrameCharge {
             return true;
         }
         boolean fits =
-                (isSmall && budget.tryAcquireAhead(growth)) || request.tryGrow(chargedBytes, growth);
+                (isSmall && budget.tryAcquireAhead(growth))
+                        || request.tryGrow(chargedBytes, growth);
         if (fits) {
             add(growth);
         }

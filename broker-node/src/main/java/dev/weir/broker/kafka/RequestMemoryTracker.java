@@ -47,7 +47,9 @@ final class RequestMemoryTracker {
         long ownBytes = objectBytes.addAndGet(bytes) + frameBytes.get();
         // A request that is almost alone is admitted whatever its size.
         return fits
-                || bytes <= Math.max(ALWAYS_ADMITTED_BYTES, ALWAYS_ADMITTED_FACTOR * frameBytes.get())
+                || bytes
+                        <= Math.max(
+                                ALWAYS_ADMITTED_BYTES, ALWAYS_ADMITTED_FACTOR * frameBytes.get())
                 || budget.usedBytes() <= ownBytes + budget.limitBytes();
     }
 

@@ -134,7 +134,8 @@ class PartialRequestLimiterTest {
         await("both messages").until(() -> buffers.usedBytes() == 2 * wireBytes);
         assertThat(buffers.usage("test").owners())
                 .containsExactly(
-                        new FairShare.Holding(ResourceOwner.address("127.0.0.1", ""), 2 * wireBytes));
+                        new FairShare.Holding(
+                                ResourceOwner.address("127.0.0.1", ""), 2 * wireBytes));
         service.stream.join().request(1);
         await("the first is read").until(() -> buffers.usedBytes() == wireBytes);
         call.cancel("the test is over", null);

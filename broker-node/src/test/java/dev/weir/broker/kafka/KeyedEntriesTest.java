@@ -155,7 +155,8 @@ class KeyedEntriesTest {
     }
 
     private static String walk(ListIterator<Object> cursor, Random random) {
-        var entry = cursor.hasPrevious() && random.nextBoolean() ? cursor.previous() : cursor.next();
+        var entry =
+                cursor.hasPrevious() && random.nextBoolean() ? cursor.previous() : cursor.next();
         cursor.remove();
         return entry + " " + cursor.nextIndex() + " " + cursor.hasNext();
     }

@@ -113,7 +113,8 @@ final class SecurityCommandSubmitter {
     void requireSupported(Stream<AclOperation> operations) {
         var image = image();
         var tooLow =
-                operations.flatMap(each -> FeatureGate.requireForAcl(image, each).stream())
+                operations
+                        .flatMap(each -> FeatureGate.requireForAcl(image, each).stream())
                         .findFirst();
         if (tooLow.isPresent()) {
             throw new ApiException(ControllerErrors.of(tooLow.get()));

@@ -121,8 +121,7 @@ public final class UserService {
         var image = commands.image();
         var stored = image.security().credentialsOf(name);
         if (!caller.principal().equals(new Principal.User(name)) || stored.isEmpty()) {
-            throw access.deny(
-                    caller, "change a password that is not its own", DeniedResource.USER);
+            throw access.deny(caller, "change a password that is not its own", DeniedResource.USER);
         }
         var tooLow =
                 FeatureGate.require(

@@ -366,10 +366,10 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.principalMappingRules(),
                     "",
                     null,
-                    "The rules that derive a user's name from the subject of its certificate, as"
-                        + " in Kafka. `DEFAULT` is the whole distinguished name. If not set, the"
-                        + " name is that of the `weir://user/` URI, or else the common name. Use"
-                        + " the same value on all nodes.");
+                    "The rules that derive a user's name from the subject of its certificate, as in"
+                        + " Kafka. `DEFAULT` is the whole distinguished name. If not set, the name"
+                        + " is that of the `weir://user/` URI, or else the common name. Use the"
+                        + " same value on all nodes.");
     public static final BrokerConfigKey<URI> OAUTH_JWKS_URL =
             optional(
                     "sasl.oauthbearer.jwks.endpoint.url",

@@ -469,7 +469,9 @@ public final class GroupOffsetService {
             SortedSet<TopicIdPartition> removed,
             RequestContext caller) {
         return router.submit(
-                        group, caller, callId -> new GroupEvent.AlterOffsets(callId, offsets, removed))
+                        group,
+                        caller,
+                        callId -> new GroupEvent.AlterOffsets(callId, offsets, removed))
                 .thenAccept(_ -> {});
     }
 

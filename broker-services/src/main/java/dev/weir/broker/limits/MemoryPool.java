@@ -139,7 +139,9 @@ final class MemoryPool {
             return Admission.REJECTED;
         }
         resident.add(owner, bytes);
-        enqueue(new Claim(new Demand(owner, bytes, bytes, null, true), nextSequence++, continuation));
+        enqueue(
+                new Claim(
+                        new Demand(owner, bytes, bytes, null, true), nextSequence++, continuation));
         // It may fit now that the parent no longer decides, and no release may follow.
         scheduleRetry();
         return Admission.QUEUED;

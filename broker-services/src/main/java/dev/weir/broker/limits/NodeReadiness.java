@@ -51,10 +51,7 @@ public final class NodeReadiness {
                                     ErrorReason.NODE_NOT_READY,
                                     startupBlocker
                                             .get()
-                                            .map(
-                                                    cause ->
-                                                            "the node is still starting: "
-                                                                    + cause)
+                                            .map(cause -> "the node is still starting: " + cause)
                                             .orElse("the node is starting; retry shortly")));
             case READY -> Optional.empty();
             case STOPPING ->

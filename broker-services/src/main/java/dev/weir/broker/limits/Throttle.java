@@ -150,8 +150,7 @@ public final class Throttle implements AutoCloseable {
             return maxBytes;
         }
         return Math.min(
-                maxBytes,
-                Math.max(1, (int) (current.limit() * TokenBucket.BURST_MS / 1_000)));
+                maxBytes, Math.max(1, (int) (current.limit() * TokenBucket.BURST_MS / 1_000)));
     }
 
     /// Returns the `QUOTA_EXCEEDED` error for a request that cannot wait.

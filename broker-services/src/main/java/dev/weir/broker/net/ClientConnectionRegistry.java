@@ -113,7 +113,8 @@ public final class ClientConnectionRegistry implements ImageListener {
                 return;
             }
             var current = caller;
-            if ((current != null && isBlocked(current.principal())) || isBlocked(firstLogin.get())) {
+            if ((current != null && isBlocked(current.principal()))
+                    || isBlocked(firstLogin.get())) {
                 try {
                     // Bypasses the pipeline, whose handlers would wait for the client.
                     channel.eventLoop()

@@ -59,7 +59,10 @@ public final class ContextHeader {
     /// Returns the header's value. The deadline is sent as the time that remains at `nowMs`,
     /// because monotonic clocks differ between nodes.
     public static byte[] encode(RequestContext caller, long nowMs) {
-        var message = CallerContext.newBuilder().setProtocol(caller.protocol()).setClientId(caller.owner().clientId());
+        var message =
+                CallerContext.newBuilder()
+                        .setProtocol(caller.protocol())
+                        .setClientId(caller.owner().clientId());
         switch (caller.principal()) {
             case Principal.User(var name) -> message.setUser(name);
             case Principal.SuperUser(var name) -> message.setSuperUser(name);

@@ -56,7 +56,9 @@ final class AclDecisionCache {
             return known;
         }
         var latest = latestLongName;
-        if (latest != null && latest.acls() == evaluator.acls() && latest.request().equals(request)) {
+        if (latest != null
+                && latest.acls() == evaluator.acls()
+                && latest.request().equals(request)) {
             return latest.isAllowed();
         }
         boolean isAllowed = evaluator.allows(operation, type, name);

@@ -2,6 +2,7 @@
 package dev.weir.broker.security;
 
 import dev.weir.common.ResourceOwner;
+
 import org.jspecify.annotations.Nullable;
 
 import java.net.InetSocketAddress;

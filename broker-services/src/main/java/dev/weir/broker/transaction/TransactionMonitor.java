@@ -79,7 +79,8 @@ public final class TransactionMonitor {
     public void onStatistics(TransactionStatistics statistics, long wallMs) {
         latest = statistics;
         if (statistics.isFull()) {
-            var owner = MessageSanitizer.message(statistics.refusedOwner().orElseThrow().toString());
+            var owner =
+                    MessageSanitizer.message(statistics.refusedOwner().orElseThrow().toString());
             problems.raise(
                     new NodeProblem(
                             HealthCode.TRANSACTIONAL_IDS_AT_LIMIT,

@@ -146,7 +146,8 @@ class MemoryBudgetOwnersTest {
                                         "host" + random.nextInt(2), "id" + random.nextInt(3));
                 int size = 2 + random.nextInt(random.nextInt(4) == 0 ? maxRequestBytes - 2 : 300);
                 steps.add(
-                        new Upload(budget.forOwner(owner), size, 1 + random.nextInt(size - 1), steps));
+                        new Upload(
+                                budget.forOwner(owner), size, 1 + random.nextInt(size - 1), steps));
             }
 
             while (!steps.isEmpty()) {

@@ -51,7 +51,8 @@ class ResponseMemoryLimiterTest {
         assertThat(memory.lease(SYSTEM).trySet(memory.maxResponseBytes())).isTrue();
 
         assertThat(memory.lease(SYSTEM).trySet(ResponseMemoryLimiter.MAX_UNCOUNTED_BYTES)).isTrue();
-        assertThat(memory.lease(SYSTEM).trySet(ResponseMemoryLimiter.MAX_UNCOUNTED_BYTES + 1)).isFalse();
+        assertThat(memory.lease(SYSTEM).trySet(ResponseMemoryLimiter.MAX_UNCOUNTED_BYTES + 1))
+                .isFalse();
     }
 
     @Test

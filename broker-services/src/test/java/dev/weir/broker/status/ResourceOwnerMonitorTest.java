@@ -2,6 +2,7 @@
 package dev.weir.broker.status;
 
 import static dev.weir.broker.status.ResourceOwnerMonitor.REPORTED_POINTS;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.limits.ResourceUsageRegistry;

@@ -73,7 +73,8 @@ class StandardServiceLimitsTest {
                         new UUID(1, 1));
         loops = EventLoops.start(1);
         server =
-                GrpcServer.start(listener, loops, List.of(), new NodeReadiness(), new NodeMetrics());
+                GrpcServer.start(
+                        listener, loops, List.of(), new NodeReadiness(), new NodeMetrics());
         server.setServing(true);
         channel =
                 Grpc.newChannelBuilder(

@@ -23,8 +23,8 @@ public final class KafkaDecoderFuzzTarget {
 
     private KafkaDecoderFuzzTarget() {}
 
-    /// Loads the classes before the first input, whose timeout would otherwise include the time
-    /// for their instrumentation.
+    /// Loads the classes before the first input, whose timeout would otherwise include the time for
+    /// their instrumentation.
     public static void fuzzerInitialize() {
         var _ = ApiMessageType.values();
     }

@@ -138,7 +138,13 @@ class RequestMemoryIsolationTest {
                         9,
                         RecordRequestFactory.produce(-1, TOPIC, 0, batch),
                         new ProduceResponseData());
-        assertThat(produced.responses().iterator().next().partitionResponses().getFirst().errorCode())
+        assertThat(
+                        produced.responses()
+                                .iterator()
+                                .next()
+                                .partitionResponses()
+                                .getFirst()
+                                .errorCode())
                 .isZero();
         var groups = Collections.nCopies(50, "g".repeat(200));
         var described =

@@ -143,7 +143,12 @@ class RequestQuotasTest {
             weir("quota delete " + RAW);
 
             var delayed = next.receive();
-            assertThat(errors(delayed.as(new CreateTopicsResponseData(), KafkaApi.CREATE_TOPICS, 4)))
+            assertThat(
+                            errors(
+                                    delayed.as(
+                                            new CreateTopicsResponseData(),
+                                            KafkaApi.CREATE_TOPICS,
+                                            4)))
                     .containsExactly(Errors.NONE);
         }
     }

@@ -3,10 +3,12 @@ package dev.weir.broker.kafka;
 
 import static dev.weir.broker.AuthenticationFixture.PASSWORD;
 import static dev.weir.testkit.Await.await;
-import static java.nio.charset.StandardCharsets.UTF_8;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.api.v1.ClientConnection;
 import dev.weir.api.v1.ClusterStatusServiceGrpc;
@@ -204,8 +206,7 @@ class UserBlockTest {
     void blockRefusesScramAndEndsConsoleSession() throws Exception {
         fixture.createUser("carol");
         var login = "{\"user\":\"carol\",\"password\":\"%s\"}".formatted(PASSWORD);
-        var cookie =
-                Pattern.compile("(?i)set-cookie: ([^;]+)").matcher(post("/login", "", login));
+        var cookie = Pattern.compile("(?i)set-cookie: ([^;]+)").matcher(post("/login", "", login));
         assertThat(cookie.find()).isTrue();
         var whoAmI = "/weir.v1.SecurityService/WhoAmI";
         assertThat(post(whoAmI, cookie.group(1), "{}")).contains(" 200 ", "carol");

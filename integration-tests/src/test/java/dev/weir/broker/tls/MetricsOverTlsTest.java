@@ -143,9 +143,7 @@ class MetricsOverTlsTest {
                 }
             }
             node.await(
-                    () ->
-                            node.metric(TlsNode.series("metrics", RefusalCause.HANDSHAKE_LIMIT))
-                                    > 0);
+                    () -> node.metric(TlsNode.series("metrics", RefusalCause.HANDSHAKE_LIMIT)) > 0);
 
             assertThat(get(anonymous, "/health", "").statusCode()).isEqualTo(200);
             assertThat(get(node.admin, "/metrics", "").statusCode()).isEqualTo(200);

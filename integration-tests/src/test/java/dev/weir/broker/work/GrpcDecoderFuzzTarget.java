@@ -40,8 +40,8 @@ public final class GrpcDecoderFuzzTarget {
 
     private GrpcDecoderFuzzTarget() {}
 
-    /// Loads the classes before the first input, whose timeout would otherwise include the time
-    /// for their instrumentation.
+    /// Loads the classes before the first input, whose timeout would otherwise include the time for
+    /// their instrumentation.
     public static void fuzzerInitialize() {
         var _ = PARSERS.size();
     }

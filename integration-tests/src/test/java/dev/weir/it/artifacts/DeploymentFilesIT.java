@@ -57,7 +57,8 @@ class DeploymentFilesIT {
     @Test
     void chartHasANetworkPolicyAndReadsSecretValuesFromSecrets() {
         var values =
-                "{\"secretConfig\": {\"schema.registry.url\": {\"name\": \"r\", \"key\": \"url\"}}}";
+                "{\"secretConfig\": {\"schema.registry.url\": {\"name\": \"r\", \"key\":"
+                        + " \"url\"}}}";
 
         assertThat(render(values))
                 .contains("kind: NetworkPolicy")

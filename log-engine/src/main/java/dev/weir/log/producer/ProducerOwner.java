@@ -98,9 +98,9 @@ public final class ProducerOwner {
 
     /// Returns whether this owner may use a producer id in a batch that is not transactional.
     ///
-    /// Nobody may use the id of another user, which could fence that producer, make its
-    /// next batch a duplicate, or be charged to it. A client without credentials keeps its id when
-    /// its address changes.
+    /// Nobody may use the id of another user, which could fence that producer, make its next batch
+    /// a duplicate, or be charged to it. A client without credentials keeps its id when its address
+    /// changes.
     public boolean mayWriteWith(long producerId) {
         int idTag = tagOf(producerId);
         return idTag == NO_TAG

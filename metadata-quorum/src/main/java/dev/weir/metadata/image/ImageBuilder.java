@@ -190,9 +190,7 @@ final class ImageBuilder {
                 "the partition index is out of sequence",
                 created);
         var partitions = topic.partitions().plus(created.state());
-        topics =
-                topics.plus(
-                        topic.topicId(), topic.withPartitions(partitions));
+        topics = topics.plus(topic.topicId(), topic.withPartitions(partitions));
         partitionCount++;
         onPartitionChanged(
                 new TopicIdPartition(created.topicId(), created.partition()), created.state());
@@ -250,9 +248,7 @@ final class ImageBuilder {
     private void putPartition(TopicIdPartition partition, PartitionState state) {
         var topic = topic(partition.topicId(), partition);
         var partitions = topic.partitions().with(partition.partition(), state);
-        topics =
-                topics.plus(
-                        topic.topicId(), topic.withPartitions(partitions));
+        topics = topics.plus(topic.topicId(), topic.withPartitions(partitions));
         onPartitionChanged(partition, state);
     }
 

@@ -30,8 +30,8 @@ public record FeatureLevelSet(String feature, int level) implements MetadataReco
     /// metadata record.
     public static final int TRANSACTIONS_LEVEL = 5;
 
-    /// The level from which topics record their owner, and the metadata may contain blocked
-    /// users, quotas for requests and connections, and the narrower administrative permissions.
+    /// The level from which topics record their owner, and the metadata may contain blocked users,
+    /// quotas for requests and connections, and the narrower administrative permissions.
     public static final int CLIENT_ISOLATION_LEVEL = 6;
 
     /// The highest level that this build supports, and the level of a new cluster.

@@ -3,8 +3,8 @@ package dev.weir.metadata.security;
 
 import dev.weir.common.StableConstants;
 
-/// The operations that an [Acl] can allow or deny: those of Kafka, and two narrower
-/// administrative ones. The metadata log stores the names.
+/// The operations that an [Acl] can allow or deny: those of Kafka, and two narrower administrative
+/// ones. The metadata log stores the names.
 @StableConstants
 public enum AclOperation {
     /// Allows every operation of Kafka, or denies every operation.

@@ -225,9 +225,7 @@ public final class SecurityValidator {
         }
         return value != Math.rint(value) || value > (double) Long.MAX_VALUE
                 ? Optional.of(
-                        key.configName()
-                                + " must be a whole number below 2^63, but is "
-                                + value)
+                        key.configName() + " must be a whole number below 2^63, but is " + value)
                 : Optional.empty();
     }
 

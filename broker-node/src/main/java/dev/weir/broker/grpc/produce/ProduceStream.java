@@ -41,10 +41,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// stream after `stream.idle.ms` of inactivity.
 ///
 /// Three limits bound its memory: the producer's credit, the number of requests whose response has
-/// not been sent ([ApiLimits#MAX_PENDING_REQUESTS]), and the node's
-/// [MemoryBudget]. At either of the last two, the stream stops
-/// reading and HTTP/2 flow control applies backpressure. A request that exceeds the credit is
-/// rejected. The stream also stops reading while the client exceeds its quota.
+/// not been sent ([ApiLimits#MAX_PENDING_REQUESTS]), and the node's [MemoryBudget]. At either of
+/// the last two, the stream stops reading and HTTP/2 flow control applies backpressure. A request
+/// that exceeds the credit is rejected. The stream also stops reading while the client exceeds its
+/// quota.
 ///
 /// Inbound events arrive one at a time, and responses complete on any thread. No callback runs
 /// while the lock is held.

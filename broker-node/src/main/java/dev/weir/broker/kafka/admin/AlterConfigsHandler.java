@@ -70,7 +70,11 @@ record AlterConfigsHandler(ConfigAdminService configs, KafkaClusterView node) {
                                 .thenComparingInt(AlterConfigsResource::resourceType));
         new AdminBatch<AlterConfigsResource, AlterConfigsResourceResponse>(
                         resource ->
-                                alter(resource, entries.isRepeated(resource), request, call.caller())
+                                alter(
+                                                resource,
+                                                entries.isRepeated(resource),
+                                                request,
+                                                call.caller())
                                         .thenApply(_ -> result(resource)),
                         (resource, error) ->
                                 result(resource)

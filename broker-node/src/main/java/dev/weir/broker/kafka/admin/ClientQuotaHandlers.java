@@ -83,7 +83,8 @@ record ClientQuotaHandlers(QuotaService quotas) {
         var entries =
                 all.filter(
                                 each ->
-                                        filters.getOrDefault(IP, unfiltered).test(each.entity().ip())
+                                        filters.getOrDefault(IP, unfiltered)
+                                                        .test(each.entity().ip())
                                                 && filters.getOrDefault(USER, unfiltered)
                                                         .test(each.entity().user())
                                                 && filters.getOrDefault(CLIENT_ID, unfiltered)

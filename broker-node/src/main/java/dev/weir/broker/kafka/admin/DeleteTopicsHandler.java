@@ -30,7 +30,8 @@ record DeleteTopicsHandler(TopicAdminService topics)
 
     private static final Comparator<DeleteTopicState> KEY_ORDER =
             Comparator.comparing(DeleteTopicState::topicId)
-                    .thenComparing(DeleteTopicState::name, Comparator.nullsFirst(String::compareTo));
+                    .thenComparing(
+                            DeleteTopicState::name, Comparator.nullsFirst(String::compareTo));
 
     @Override
     public void handle(DeleteTopicsRequestData request, KafkaCall call) {

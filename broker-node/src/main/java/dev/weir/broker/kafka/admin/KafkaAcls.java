@@ -125,10 +125,7 @@ final class KafkaAcls {
     }
 
     private static <E extends Enum<E>> E constant(Class<E> type, Enum<?> kafka, String field) {
-        var values =
-                Stream.of(type.getEnumConstants())
-                        .filter(each -> !isExtension(each))
-                        .toList();
+        var values = Stream.of(type.getEnumConstants()).filter(each -> !isExtension(each)).toList();
         return values.stream()
                 .filter(each -> each.name().equals(kafka.name()))
                 .findFirst()

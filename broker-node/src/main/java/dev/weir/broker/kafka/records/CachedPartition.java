@@ -29,8 +29,8 @@ import java.util.OptionalInt;
 /// Not thread-safe: confined to the serial executor of its [FetchSession].
 final class CachedPartition {
 
-    /// Identifies a partition. Clients give either the topic name or the topic id, never both.
-    /// It is ordered, so that hash maps stay fast if clients choose keys with equal hash codes.
+    /// Identifies a partition. Clients give either the topic name or the topic id, never both. It
+    /// is ordered, so that hash maps stay fast if clients choose keys with equal hash codes.
     record Key(String topic, Uuid topicId, int partition) implements Comparable<Key> {
         private static final Comparator<Key> ORDER =
                 Comparator.comparingInt(Key::partition)

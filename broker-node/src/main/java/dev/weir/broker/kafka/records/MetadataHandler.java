@@ -125,10 +125,11 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
                     .forEach(response.topics()::add);
         } else {
             // Remove duplicates, because each short name can expand to thousands of partitions.
-            new EntriesByKey<>(requested, KEY_ORDER).distinct().stream()
-                    .map(topic -> topic(view, topic, unfenced))
-                    .takeWhile(call::tryReserve)
-                    .forEach(response.topics()::add);
+            new EntriesByKey<>(requested, KEY_ORDER)
+                    .distinct().stream()
+                            .map(topic -> topic(view, topic, unfenced))
+                            .takeWhile(call::tryReserve)
+                            .forEach(response.topics()::add);
         }
         for (var topic : response.topics()) {
             if (topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()

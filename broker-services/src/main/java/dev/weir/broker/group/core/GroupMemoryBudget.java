@@ -57,7 +57,9 @@ public final class GroupMemoryBudget {
         var text = lasting.describe(owner, "bytes");
         return temporary.usedBy(owner.withoutClientId()) == 0
                 ? text
-                : text + "; for offsets in open transactions, " + temporary.describe(owner, "bytes");
+                : text
+                        + "; for offsets in open transactions, "
+                        + temporary.describe(owner, "bytes");
     }
 
     /// Returns whether an owner may add this many bytes to a group. It may always add none.

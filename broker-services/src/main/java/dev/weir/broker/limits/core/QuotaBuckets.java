@@ -39,7 +39,8 @@ public final class QuotaBuckets {
             }
             bucket =
                     buckets.computeIfAbsent(
-                            scope, _ -> new TokenBucket(quota.unitsPerSecond(), quota.burstMs(), nowMs));
+                            scope,
+                            _ -> new TokenBucket(quota.unitsPerSecond(), quota.burstMs(), nowMs));
         }
         bucket.setRate(quota.unitsPerSecond(), nowMs);
         return bucket;

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits.core;
 
-/// A token bucket whose balance may become negative, because the size of a request is
-/// known only after it was admitted. A negative balance is a **debt**, which the rate pays off.
+/// A token bucket whose balance may become negative, because the size of a request is known only
+/// after it was admitted. A negative balance is a **debt**, which the rate pays off.
 ///
-/// Unused rate accumulates for a limited time. Debt is not forgiven while the rate stays the same, so
-/// large requests are no way around the rate. Callers bound it by admitting further requests only
-/// after [#delayMs].
+/// Unused rate accumulates for a limited time. Debt is not forgiven while the rate stays the same,
+/// so large requests are no way around the rate. Callers bound it by admitting further requests
+/// only after [#delayMs].
 ///
-/// Amounts are called bytes, but may be in any unit. Not thread-safe. Times are monotonic milliseconds.
+/// Amounts are called bytes, but may be in any unit. Not thread-safe. Times are monotonic
+/// milliseconds.
 public final class TokenBucket {
 
     /// The time for which unused rate accumulates by default.

@@ -47,8 +47,8 @@ public final class AclDelegation {
         return user.decideForAllOf(acl, AclOperation.GRANT) == AclPermission.ALLOW;
     }
 
-    /// Returns an operation that the user lacks to create or delete `acl`, or empty if it may. Takes
-    /// time in proportion to the user's ACLs.
+    /// Returns an operation that the user lacks to create or delete `acl`, or empty if it may.
+    /// Takes time in proportion to the user's ACLs.
     public Optional<AclOperation> findMissing(Acl acl) {
         var overlapping =
                 ownAcls.stream().filter(own -> own.includes(acl) || acl.includes(own)).toList();

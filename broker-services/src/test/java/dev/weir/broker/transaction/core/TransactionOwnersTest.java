@@ -127,7 +127,8 @@ class TransactionOwnersTest {
 
     private int fill(ResourceOwner owner) {
         int count = 0;
-        while (count < 1_000 && init(owner, "id-" + count) instanceof TransactionResult.Initialized) {
+        while (count < 1_000
+                && init(owner, "id-" + count) instanceof TransactionResult.Initialized) {
             count++;
         }
         assertThat(shard.usedBytes()).isBetween(MAX_BYTES * 6 / 10, MAX_BYTES * 3 / 4);

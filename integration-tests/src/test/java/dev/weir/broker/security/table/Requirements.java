@@ -14,8 +14,7 @@ final class Requirements {
     private static final String ANY_TOPIC =
             "Any one topic is enough, and it need not exist (KIP-679).";
     private static final String OPERATE = "ALTER cluster or OPERATE cluster";
-    private static final String GRANT =
-            "With `GRANT` instead, only the ACLs of those resources.";
+    private static final String GRANT = "With `GRANT` instead, only the ACLs of those resources.";
     private static final String PATTERN = "A pattern matches only topics with `DESCRIBE`.";
     private static final String VISIBLE_TOPICS = "Shows only topics with `DESCRIBE`.";
     private static final String VISIBLE_GROUPS = "Lists only groups with `DESCRIBE`.";
@@ -144,13 +143,14 @@ final class Requirements {
                 grpc("AdminService/AlterConfigs", "ALTER_CONFIGS group").variant("group", "group:"),
                 grpc("AdminService/AlterConfigs", "ALTER_CONFIGS cluster")
                         .variant("cluster or broker", "cluster:")
-                        .note("`OPERATE` is enough for the keys of draining, balancing and throttling."),
+                        .note(
+                                "`OPERATE` is enough for the keys of draining, balancing and"
+                                        + " throttling."),
                 grpc("AdminService/DeleteOrphanedPartitions", "DESCRIBE cluster")
                         .variant("listing", ""),
                 grpc("AdminService/DeleteOrphanedPartitions", OPERATE)
                         .variant("deleting", "allow_deletion"),
-                grpc("AdminService/ElectLeaders", OPERATE, "DESCRIBE topic")
-                        .note(NAMED_TOPICS),
+                grpc("AdminService/ElectLeaders", OPERATE, "DESCRIBE topic").note(NAMED_TOPICS),
                 grpc("AdminService/AlterVoters", OPERATE),
                 grpc("AdminService/ReplaceVoter", OPERATE),
                 grpc("AdminService/AddVoter", OPERATE),
@@ -162,10 +162,7 @@ final class Requirements {
     private static List<Requirement> grpcReassignment() {
         return List.of(
                 grpc("ReassignmentService/ReassignPartitions", OPERATE, "DESCRIBE topic"),
-                grpc(
-                        "ReassignmentService/ChangeReplicationFactor",
-                        OPERATE,
-                        "DESCRIBE topic"),
+                grpc("ReassignmentService/ChangeReplicationFactor", OPERATE, "DESCRIBE topic"),
                 grpc("ReassignmentService/CancelReassignments", OPERATE, "DESCRIBE topic")
                         .note(NAMED_TOPICS),
                 grpc("ReassignmentService/BalanceCluster", OPERATE),

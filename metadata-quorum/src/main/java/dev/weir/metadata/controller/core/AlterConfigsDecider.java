@@ -113,7 +113,10 @@ final class AlterConfigsDecider {
                         () ->
                                 CompactionLagValidator.validate(
                                         scope, changes, context.image().configs()))
-                .or(() -> CoordinatorTopicConfigValidator.validate(scope, changes, context.image()));
+                .or(
+                        () ->
+                                CoordinatorTopicConfigValidator.validate(
+                                        scope, changes, context.image()));
     }
 
     private static Optional<String> validate(
