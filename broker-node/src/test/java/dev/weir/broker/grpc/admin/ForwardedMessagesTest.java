@@ -153,8 +153,12 @@ class ForwardedMessagesTest {
                                 target,
                                 new OffsetQuery.Latest(IsolationLevel.READ_COMMITTED)),
                 ListOffsetsCodec::response);
+        var history = fill(ListChangesResponse.newBuilder());
+        history.getChangesBuilderList().stream()
+                .filter(change -> change.hasAuthor())
+                .forEach(change -> change.getAuthorBuilder().setPrincipalKind("super_user"));
         response(
-                fill(ListChangesResponse.newBuilder()),
+                history,
                 () -> ListChangesCodec.call(peers, 1, CALLER, changes),
                 ListChangesCodec::response);
         response(
