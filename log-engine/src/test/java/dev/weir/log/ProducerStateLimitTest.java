@@ -224,6 +224,57 @@ class ProducerStateLimitTest {
     }
 
     @Test
+    void fullPartitionOfSmallOwnersEvictsTheLongestIdle() {
+        var states = new ProducerStates(100, 0);
+        for (int i = 0; i < 110; i++) {
+            long id = i < 100 ? idOfJob(i) : ALICE.idempotentId(i);
+            states.append(id, (short) 0, new ProducerBatchMetadata(0, 0, i, i, nowMs), nowMs);
+        }
+
+        for (int i = 0; i < 10; i++) {
+            assertThat(states.contains(ALICE.idempotentId(100 + i))).isTrue();
+            assertThat(states.contains(idOfJob(i))).isFalse();
+        }
+    }
+
+    @Test
+    void fullPartitionEvictsExpiredProducersBeforeThoseOfALargeOwner() {
+        var states = new ProducerStates(100, 0);
+        for (int i = 0; i < 150; i++) {
+            long id = i < 50 ? idOfJob(i) : ALICE.idempotentId(i);
+            long atMs = i < 50 ? nowMs : nowMs + ProducerStates.EXPIRATION_MS;
+            states.append(id, (short) 0, new ProducerBatchMetadata(0, 0, i, i, atMs), atMs);
+        }
+
+        assertThat(states.contains(ALICE.idempotentId(50))).isTrue();
+    }
+
+    @Test
+    void manySmallOwnersDoNotDisplaceRecentProducersOfASlightlyLargerOne() {
+        for (int i = 0; i < 90; i++) {
+            follow(i % PARTITIONS, idOfJob(i), nowMs, 0);
+        }
+
+        for (int i = 0; i < 10; i++) {
+            follow(i, ALICE_ID, nowMs, 0);
+        }
+
+        for (int i = 0; i < 10; i++) {
+            assertThat(isDeduplicated(i, ALICE_ID)).isTrue();
+        }
+    }
+
+    @Test
+    void expiredProducersOfSmallOwnersDoNotReduceAShare() {
+        for (int i = 0; i < 90; i++) {
+            follow(i % PARTITIONS, idOfJob(i), nowMs, 0);
+        }
+        nowMs += ProducerStates.EXPIRATION_MS;
+
+        assertThat(flood(TENANT)).isEqualTo(80);
+    }
+
+    @Test
     void writersOfDifferentPartitionsEvictEachOtherConcurrently() throws Exception {
         var all = new ArrayList<ProducerStates>();
         var writers = new ArrayList<Callable<Integer>>();
@@ -300,6 +351,12 @@ class ProducerStateLimitTest {
 
     private ResourceOwner largestOwner() {
         return budget.usage(Stream::empty).owners().getFirst().owner();
+    }
+
+    /// Returns the id of a producer whose address has no other.
+    private static long idOfJob(int number) {
+        return new ProducerOwner(ResourceOwner.address("10.0.0." + number, "job"))
+                .idempotentId(number);
     }
 
     private static long transactionalId(ProducerOwner owner, int number) {

@@ -29,6 +29,8 @@ import java.util.stream.Stream;
 ///   sixteenth stays free, so that smaller owners are always admitted.
 /// - Idle producers of the largest owner are evicted shortly before it reaches its share. An owner
 ///   is therefore at its share, and reported, only because of producers that are in use.
+/// - Expired producers of any owner are evicted before idle ones. While no owner is
+///   [large][#LARGE_OWNER_DIVISOR], all owners together take the place of the largest.
 /// - A producer with an open transaction is never evicted. Leaders admit new transactions by a
 ///   second [FairShare], of three quarters of the limit.
 ///
@@ -48,6 +50,10 @@ public final class ProducerStateBudget {
     /// `delivery.timeout.ms`, after which a producer no longer retries.
     public static final long MIN_IDLE_MS = 120_000;
 
+    /// An owner is large if it holds more than the limit divided by this. Among many small owners,
+    /// the largest may be the only one whose producers are still in use.
+    static final int LARGE_OWNER_DIVISOR = 8;
+
     private static final long IDLE_CHECK_INTERVAL_MS = 1_000;
 
     /// [#evictIdle] lets the largest owner grow by the limit divided by this.
@@ -56,12 +62,14 @@ public final class ProducerStateBudget {
     /// What one producer of one partition is charged.
     ///
     /// @param activeMs the time of its last write when it was charged; it may have written since
+    /// @param lastAppendMs like `activeMs`, but never estimated from a batch's timestamp
     /// @param serial identifies the charge, and orders those with equal times
     record Charge(
             ProducerTable table,
             long producerId,
             int tag,
             long activeMs,
+            long lastAppendMs,
             boolean hasOpenTransaction,
             long serial) {}
 
@@ -104,6 +112,12 @@ public final class ProducerStateBudget {
             new TreeSet<>(
                     Comparator.<Owner>comparingLong(owner -> -owner.bytes)
                             .thenComparingInt(owner -> owner.tag));
+
+    /// The accounts that have such a producer, by their least recently active one.
+    private final TreeSet<Account> evictableAccounts =
+            new TreeSet<>(
+                    Comparator.comparing(
+                            (Account account) -> account.evictable.first(), LEAST_RECENT_FIRST));
 
     private long lastSerial;
     private volatile boolean mustEvict;
@@ -204,7 +218,7 @@ public final class ProducerStateBudget {
                 if (producers.admits(placeholder, PRODUCER_BYTES)) {
                     return true;
                 }
-                idle = oldestIfIdle(largestAccount(), nowMs);
+                idle = nextIdle(nowMs);
                 idle = idle == null ? oldestIfIdle(own, nowMs) : idle;
             }
             if (idle == null) {
@@ -212,6 +226,17 @@ public final class ProducerStateBudget {
             }
             idle.table().evict(idle);
         }
+    }
+
+    /// Returns an expired producer of any owner, or else an idle one of the [#nextAccount].
+    private @Nullable Charge nextIdle(long nowMs) {
+        if (evictableAccounts.isEmpty()) {
+            return null;
+        }
+        var oldest = evictableAccounts.first().evictable.first();
+        return nowMs - oldest.lastAppendMs() >= ProducerStates.EXPIRATION_MS
+                ? oldest
+                : oldestIfIdle(nextAccount(), nowMs);
     }
 
     private static @Nullable Charge oldestIfIdle(@Nullable Account account, long nowMs) {
@@ -231,22 +256,23 @@ public final class ProducerStateBudget {
         while (mustEvict) {
             Charge oldest;
             synchronized (this) {
-                var largest = mustEvict ? largestAccount() : null;
-                if (largest == null) {
+                var next = mustEvict ? nextAccount() : null;
+                if (next == null) {
                     return;
                 }
-                oldest = largest.evictable.first();
+                oldest = next.evictable.first();
             }
             oldest.table().evict(oldest);
         }
     }
 
     /// Evicts idle producers of the largest owner while it is close to its share. Does nothing if
-    /// it has run within the last second. The caller must not hold the lock of a table.
+    /// it has run within the last second, unless [#evictExcess] would evict producers that may be
+    /// in use. The caller must not hold the lock of a table.
     ///
     /// @param nowMs the wall-clock time
     public void evictIdle(long nowMs) {
-        if (Math.abs(nowMs - lastIdleCheckMs) < IDLE_CHECK_INTERVAL_MS) {
+        if (!mustEvict && Math.abs(nowMs - lastIdleCheckMs) < IDLE_CHECK_INTERVAL_MS) {
             return;
         }
         lastIdleCheckMs = nowMs;
@@ -258,13 +284,24 @@ public final class ProducerStateBudget {
                         || producers.admits(largest.placeholder, limitBytes() / HEADROOM_DIVISOR)) {
                     return;
                 }
-                idle = oldestIfIdle(largest, nowMs);
+                idle = nextIdle(nowMs);
             }
             if (idle == null) {
                 return;
             }
             idle.table().evict(idle);
         }
+    }
+
+    /// Returns the account that loses a producer next: the largest if its owner is large, and
+    /// otherwise the one with the least recently active producer.
+    private @Nullable Account nextAccount() {
+        if (evictableOwners.isEmpty()) {
+            return null;
+        }
+        return evictableOwners.first().bytes > limitBytes() / LARGE_OWNER_DIVISOR
+                ? largestAccount()
+                : evictableAccounts.first();
     }
 
     /// Returns the largest account of the largest owner, among those with something to evict.
@@ -296,6 +333,7 @@ public final class ProducerStateBudget {
                         entry.producerId,
                         tag,
                         entry.activeMs,
+                        entry.lastAppendMs,
                         entry.hasOpenTransaction,
                         ++lastSerial);
         var account = update(charge, 1);
@@ -320,6 +358,9 @@ public final class ProducerStateBudget {
                 (long) sign
                         * (charge.hasOpenTransaction() ? OPEN_TRANSACTION_BYTES : PRODUCER_BYTES);
         evictableOwners.remove(owner);
+        if (!account.evictable.isEmpty()) {
+            evictableAccounts.remove(account);
+        }
         owner.bytes += bytes;
         account.bytes += bytes;
         producers.add(account.placeholder, bytes);
@@ -334,6 +375,9 @@ public final class ProducerStateBudget {
         }
         if (owner.evictableCount > 0) {
             evictableOwners.add(owner);
+        }
+        if (!account.evictable.isEmpty()) {
+            evictableAccounts.add(account);
         }
         if (account.bytes == 0) {
             owner.accounts.remove(charge.tag());

@@ -27,8 +27,8 @@ import java.util.function.LongPredicate;
 /// - A batch with the same epoch, base sequence and last sequence as one of the last five is a
 ///   duplicate. A producer has at most five batches in flight, so every retry is recognized.
 /// - A producer's state expires after 24 hours without an append. Above [#maxProducers], the
-///   longest idle producers of the largest [owner][ProducerOwner] are evicted. A producer with an
-///   open transaction does not expire, is not evicted and does not count toward that limit.
+///   longest idle producers are evicted, first those of a large [owner][ProducerOwner]. A producer
+///   with an open transaction does not expire, is not evicted and does not count toward that limit.
 /// - While the state is [attached][#attach], the node's budget may evict producers too.
 /// - Unlike in Kafka, the state of a transactional producer does not expire between transactions
 ///   either. A legacy client keeps its epoch, so only its sequences keep a delayed copy of a batch
@@ -561,7 +561,7 @@ public final class ProducerStates {
         }
         excess -= transactions == null ? 0 : transactions.openCount();
         if (excess > 0) {
-            states.removeFromLargestOwners(excess + maxProducers / EVICTION_DIVISOR);
+            states.shrinkBy(excess + maxProducers / EVICTION_DIVISOR);
         }
     }
 

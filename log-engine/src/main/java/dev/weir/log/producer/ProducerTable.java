@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 
 /// Holds the producers of one [ProducerStates], and charges them to the node's budget.
 ///
@@ -61,9 +62,33 @@ final class ProducerTable {
         }
     }
 
-    /// Removes the longest idle producers of the owners that have the most, but none with an open
-    /// transaction. Depends only on the producer ids, so that all replicas choose the same.
-    synchronized void removeFromLargestOwners(int count) {
+    /// Removes producers without an open transaction: first the expired ones, then the longest idle
+    /// ones of the largest [large][ProducerStateBudget#LARGE_OWNER_DIVISOR] owners, and then the
+    /// longest idle ones of any owner. The table must not be empty.
+    synchronized void shrinkBy(int count) {
+        long newestMs = entries.sequencedValues().getLast().lastAppendMs;
+        int remaining = count;
+        remaining -=
+                removeLongestIdle(
+                        remaining,
+                        entry -> newestMs - entry.lastAppendMs >= ProducerStates.EXPIRATION_MS);
+        remaining -= removeFromLargestOwners(remaining);
+        var _ = removeLongestIdle(remaining, _ -> true);
+    }
+
+    /// Returns the number of removed producers, at most `count`.
+    private int removeLongestIdle(int count, Predicate<ProducerEntry> isSelected) {
+        var selected =
+                entries.values().stream()
+                        .filter(entry -> !entry.hasOpenTransaction && isSelected.test(entry))
+                        .limit(count)
+                        .toList();
+        selected.forEach(entry -> remove(entry.producerId));
+        return selected.size();
+    }
+
+    /// Returns the number of removed producers, at most `count`.
+    private int removeFromLargestOwners(int count) {
         var byOwner = new HashMap<Integer, HashMap<Integer, ArrayDeque<ProducerEntry>>>();
         var sizes = new HashMap<Integer, Integer>();
         for (var entry : entries.values()) {
@@ -81,8 +106,13 @@ final class ProducerTable {
                         Comparator.<Integer>comparingInt(owner -> -sizes.getOrDefault(owner, 0))
                                 .thenComparingInt(Integer::intValue));
         largest.addAll(sizes.keySet());
-        for (int i = 0; i < count && !largest.isEmpty(); i++) {
+        int removed = 0;
+        while (removed < count && !largest.isEmpty()) {
             int owner = largest.remove();
+            int size = sizes.getOrDefault(owner, 0);
+            if (size <= entries.size() / ProducerStateBudget.LARGE_OWNER_DIVISOR) {
+                break;
+            }
             var longest = new ArrayDeque<ProducerEntry>(0);
             for (var client : byOwner.getOrDefault(owner, new HashMap<>()).values()) {
                 longest = client.size() > longest.size() ? client : longest;
@@ -91,7 +121,9 @@ final class ProducerTable {
             if (sizes.merge(owner, -1, Integer::sum) > 0) {
                 largest.add(owner);
             }
+            removed++;
         }
+        return removed;
     }
 
     /// Charges all entries to a budget, by the tags in their ids.
