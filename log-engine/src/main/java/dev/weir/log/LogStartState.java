@@ -4,6 +4,7 @@ package dev.weir.log;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.recovery.LogMetadataFileWriter;
 
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongPredicate;
@@ -54,13 +55,13 @@ final class LogStartState {
 
     /// Returns the encoded producer state at the start offset. The caller must not modify it.
     byte[] producerSnapshot() {
-        return producerSnapshot.get();
+        return Objects.requireNonNull(producerSnapshot.get());
     }
 
     /// Removes evicted producers from the state at the start offset, which would otherwise keep
     /// their memory. Thread-safe.
     void retainProducers(LongPredicate isRetained) {
-        var before = producerSnapshot.get();
+        var before = producerSnapshot();
         if (before.length <= SMALL_SNAPSHOT_BYTES) {
             return;
         }
@@ -101,7 +102,7 @@ final class LogStartState {
                                 stateFiles,
                                 generation,
                                 new LogMetadataFileWriter.ProducerSnapshot(
-                                        offset, producerSnapshot.get())))
+                                        offset, producerSnapshot())))
                 : Optional.empty();
     }
 

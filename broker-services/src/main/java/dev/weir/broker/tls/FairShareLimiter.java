@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 
 /// Limits the connections of a listener, or those in a handshake, in total and for each address.
 ///
@@ -23,7 +24,7 @@ public final class FairShareLimiter<C> {
     private final int maxPerAddress;
 
     /// The addresses and their connections, both oldest first.
-    private final Map<InetAddress, LinkedHashSet<C>> counted = new LinkedHashMap<>();
+    private final Map<InetAddress, SequencedSet<C>> counted = new LinkedHashMap<>();
 
     private int count;
 
@@ -73,7 +74,7 @@ public final class FairShareLimiter<C> {
         return Optional.ofNullable(evicted);
     }
 
-    private Map.Entry<InetAddress, LinkedHashSet<C>> medianAddress(int connections) {
+    private Map.Entry<InetAddress, SequencedSet<C>> medianAddress(int connections) {
         return median(
                 counted.entrySet().stream()
                         .filter(entry -> entry.getValue().size() == connections)

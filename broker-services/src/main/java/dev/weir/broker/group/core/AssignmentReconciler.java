@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -104,7 +105,7 @@ final class AssignmentReconciler {
         if (isTargetStale && nowMs >= nextTargetMs.orElse(nowMs)) {
             permissions.update(image, contents.members());
             var next = TargetAssignmentBuilder.build(image, contents.members(), permissions::of);
-            int count = next.values().stream().mapToInt(SortedSet::size).sum();
+            int count = next.values().stream().mapToInt(Set::size).sum();
             boolean isReserved = tryReserve.test(count);
             if (!isReserved) {
                 removeNewPartitions(next);
