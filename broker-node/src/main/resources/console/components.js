@@ -174,7 +174,13 @@ export function Dialog({
       e.preventDefault();
       onStop();
     });
-  return html`<dialog ref=${dialogRef} aria-label=${title} onClose=${onClose} onCancel=${stop}
+  // The browser reports a close later, when the page may already show another dialog.
+  const dismiss = () => {
+    dialogRef.current.close();
+    onClose?.();
+  };
+  const onClosed = e => e.target.isConnected && onClose?.();
+  return html`<dialog ref=${dialogRef} aria-label=${title} onClose=${onClosed} onCancel=${stop}
       onClick=${e => e.stopPropagation()}>
     <form class="stack" onSubmit=${submit} onInput=${() => state.error && setState({})}>
     <h2>${title}</h2>
@@ -182,7 +188,7 @@ export function Dialog({
     ${state.error && html`<p data-status="broken" role="alert">${state.error.message}</p>`}
     ${command && html`<code class="cmd">${command}</code>`}
     <div class="row">
-      <button type="button" class="push" onClick=${stop || (() => dialogRef.current.close())}>${stop ? "Stop" : close}</button>
+      <button type="button" class="push" onClick=${stop || dismiss}>${stop ? "Stop" : close}</button>
       ${action && html`<button class=${isDestructive ? "danger" : isDone ? "" : "primary"} disabled=${!isReady || state.isBusy}>${state.isBusy ? "…" : action}</button>`}</div>
   </form></dialog>`;
 }
