@@ -4,7 +4,9 @@ package dev.weir.broker;
 import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.admin.RetentionWarningMonitor;
 import dev.weir.broker.audit.AuditRecorder;
+import dev.weir.broker.catalog.LeadershipConfirmer;
 import dev.weir.broker.catalog.ServerIdentity;
+import dev.weir.broker.catalog.wire.MetadataPeers;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.LoopbackCheck;
@@ -146,8 +148,7 @@ public final class BrokerNode implements AutoCloseable {
         this.tls = config.find(BrokerConfigKey.TLS_DIR) == null ? null : NodeTls.load(config);
         this.budgets =
                 MemoryLimits.of(config)
-                        .createBudgets(
-                                config.get(BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES), resourceUsage);
+                        .createBudgets(ComponentConfigs.maxGrpcMessageBytes(config), resourceUsage);
     }
 
     /// Starts a node and waits until it is ready.
@@ -324,11 +325,12 @@ public final class BrokerNode implements AutoCloseable {
         resourceUsage.register(() -> producerState.usage(source.image().security()::userNames));
         var loop = loops.workers().next();
         var replication = startReplication(data, links, metadata.channels(), loop);
-        links.setReader(
-                new RepairFetcher(
-                                new PeerClient(peerChannels(metadata.channels(), replication)),
-                                config.nodeId())
-                        ::read);
+        var peerClient = new PeerClient(peerChannels(metadata.channels(), replication));
+        links.setReader(new RepairFetcher(peerClient, config.nodeId())::read);
+        var confirmer =
+                new LeadershipConfirmer(
+                        config.nodeId(), source, new MetadataPeers(peerClient)::quorum, loop);
+        links.setLeadershipCheck(confirmer::confirm);
         NodeGauges.register(
                 metrics,
                 new NodeGauges.Sources(state, data, source, assignedOffset, stallMonitor, gc));
@@ -528,7 +530,7 @@ public final class BrokerNode implements AutoCloseable {
                         transactionChannel);
         shutdown.add(Component.GROUPS, groups::close);
         resourceUsage.register(groups::usage);
-        int maxReplicas = MemoryLimits.maxReplicas();
+        int maxReplicas = MemoryLimits.of(config).maxReplicas();
         resourceUsage.register(
                 () -> TopicMemory.usage(metadata.image().topics(), config.nodeId(), maxReplicas));
         var identity =

@@ -4,6 +4,7 @@ package dev.weir.replica;
 import dev.weir.replica.core.IsolationLevel;
 
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /// The parameters of a request to fetch committed records from one partition.
 ///
@@ -17,6 +18,9 @@ import java.util.OptionalInt;
 /// @param allowFollower whether a follower may serve the fetch, up to its own high watermark
 /// @param listsAborted with `READ_COMMITTED`, `true` to return the batches of aborted transactions
 ///   together with a list of these transactions, as Kafka's clients expect; `false` to remove them
+/// @param receivedNs the `System.nanoTime` at which the node had received the request; empty for
+///   now. With it, all partitions of a request can share one
+///   [confirmation][ReplicaLinks#confirmLeadership]
 public record FetchParams(
         long offset,
         int maxBytes,
@@ -24,12 +28,33 @@ public record FetchParams(
         boolean waitForData,
         boolean allowFollower,
         IsolationLevel isolation,
-        boolean listsAborted) {
+        boolean listsAborted,
+        OptionalLong receivedNs) {
 
     public FetchParams {
         if (maxBytes < 1) {
             throw new IllegalArgumentException("maxBytes must be at least 1, but is " + maxBytes);
         }
+    }
+
+    /// Creates the parameters of a fetch that has just been requested.
+    public FetchParams(
+            long offset,
+            int maxBytes,
+            OptionalInt leaderEpoch,
+            boolean waitForData,
+            boolean allowFollower,
+            IsolationLevel isolation,
+            boolean listsAborted) {
+        this(
+                offset,
+                maxBytes,
+                leaderEpoch,
+                waitForData,
+                allowFollower,
+                isolation,
+                listsAborted,
+                OptionalLong.empty());
     }
 
     /// Creates the parameters of a fetch that only the leader may serve.

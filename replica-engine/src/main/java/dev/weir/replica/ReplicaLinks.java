@@ -7,6 +7,7 @@ import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 
 import java.nio.ByteBuffer;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /// Sends replication messages from this node's replicas to replicas on other nodes.
@@ -46,6 +47,16 @@ public interface ReplicaLinks {
             IsolationLevel isolation) {
         return CompletableFuture.failedFuture(
                 new IllegalStateException("no connection to node " + fromNode));
+    }
+
+    /// Checks with other nodes that a partition had no later leader epoch when a request arrived.
+    ///
+    /// @param receivedNs when the request arrived, as in [FetchParams#receivedNs]
+    /// @return a future that completes within seconds and never fails; `false` if there is a later
+    ///   epoch, or if too few nodes responded to rule that out
+    default CompletableFuture<Boolean> confirmLeadership(
+            TopicIdPartition partition, int leaderEpoch, OptionalLong receivedNs) {
+        return CompletableFuture.completedFuture(false);
     }
 
     /// Links that discard all messages and are never writable.

@@ -9,6 +9,7 @@ import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 
 import java.nio.ByteBuffer;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /// Carries one node's replication messages over the simulated network.
@@ -66,6 +67,14 @@ final class SimReplicaLinks implements ReplicaLinks {
             int maxBytes,
             IsolationLevel isolation) {
         return repairFetcher.read(fromNode, partition, offset, maxBytes, isolation);
+    }
+
+    /// Confirms every leader. Simulated consumers send their leader epoch, which must by itself
+    /// protect them from a former leader.
+    @Override
+    public CompletableFuture<Boolean> confirmLeadership(
+            TopicIdPartition partition, int leaderEpoch, OptionalLong receivedNs) {
+        return CompletableFuture.completedFuture(true);
     }
 
     @Override

@@ -8,6 +8,7 @@ import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 
 import java.nio.ByteBuffer;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /// A [ReplicaLinks] proxy that lets partitions be opened before the replication transport has
@@ -18,6 +19,7 @@ public final class DeferredReplicaLinks implements ReplicaLinks {
 
     private volatile ReplicaLinks delegate = NONE;
     private volatile ReplicaReader reader = NONE::readFromReplica;
+    private volatile LeadershipCheck leadershipCheck = NONE::confirmLeadership;
 
     /// Reads records from another node's replica; see [ReplicaLinks#readFromReplica].
     @FunctionalInterface
@@ -31,6 +33,14 @@ public final class DeferredReplicaLinks implements ReplicaLinks {
                 IsolationLevel isolation);
     }
 
+    /// Confirms a leader epoch; see [ReplicaLinks#confirmLeadership].
+    @FunctionalInterface
+    public interface LeadershipCheck {
+
+        CompletableFuture<Boolean> confirm(
+                TopicIdPartition partition, int leaderEpoch, OptionalLong receivedNs);
+    }
+
     /// Sends all further messages through `links`.
     public void setDelegate(ReplicaLinks links) {
         delegate = links;
@@ -39,6 +49,17 @@ public final class DeferredReplicaLinks implements ReplicaLinks {
     /// Sends all further replica reads through `newReader`.
     public void setReader(ReplicaReader newReader) {
         reader = newReader;
+    }
+
+    /// Confirms all further leader epochs with `check`.
+    public void setLeadershipCheck(LeadershipCheck check) {
+        leadershipCheck = check;
+    }
+
+    @Override
+    public CompletableFuture<Boolean> confirmLeadership(
+            TopicIdPartition partition, int leaderEpoch, OptionalLong receivedNs) {
+        return leadershipCheck.confirm(partition, leaderEpoch, receivedNs);
     }
 
     @Override

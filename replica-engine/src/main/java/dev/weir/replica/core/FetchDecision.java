@@ -14,8 +14,12 @@ public sealed interface FetchDecision {
     /// No record at or above the offset is readable yet.
     record Wait() implements FetchDecision {}
 
-    /// The offset is below the log start offset or beyond the log end offset.
+    /// The offset is below the log start offset, or beyond the log end offset of the only replica.
     record OutOfRange() implements FetchDecision {}
+
+    /// The offset is beyond the log end offset, but a newer leader may have it. It is out of range
+    /// only if this replica is confirmed as the leader after the request has arrived.
+    record ConfirmLeadership() implements FetchDecision {}
 
     /// This replica is not the leader, or the request has a newer leader epoch.
     record Rejected(NotLeaderHint hint) implements FetchDecision {}

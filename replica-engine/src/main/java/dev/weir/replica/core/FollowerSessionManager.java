@@ -60,16 +60,6 @@ final class FollowerSessionManager {
         return Optional.ofNullable(followers.get(nodeId));
     }
 
-    /// Returns whether some follower in the ISR is not being pushed to.
-    boolean hasDisconnectedIsrMember() {
-        for (var follower : followers.values()) {
-            if (!follower.isPushing() && context.committed().isr().contains(follower.nodeId())) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /// Returns the known end offsets of a replica, which may be the leader.
     ReplicaOffsets endsOf(int member) {
         if (member == context.nodeId()) {

@@ -220,11 +220,6 @@ final class LeaderState implements EpochState {
                                 + " sync");
     }
 
-    /// Returns whether some follower in the ISR has no session with this leader.
-    boolean hasDisconnectedIsrMember() {
-        return sessions.hasDisconnectedIsrMember();
-    }
-
     /// Returns the progress of all replicas, the leader first.
     List<ReplicaProgress> progress(long nowMs) {
         return sessions.progress(proposals.maximalIsr(), nowMs);

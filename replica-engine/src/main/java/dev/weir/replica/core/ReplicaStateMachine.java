@@ -144,7 +144,6 @@ public final class ReplicaStateMachine {
                 ends.appended(),
                 followsInSync(),
                 epochState instanceof FollowerState follower && follower.isAheadOfLeader(),
-                epochState instanceof LeaderState leader && leader.hasDisconnectedIsrMember(),
                 transactions == null || transactions.isRecovered(),
                 wantsTicks(),
                 closed);

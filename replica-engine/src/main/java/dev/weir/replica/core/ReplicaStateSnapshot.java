@@ -19,8 +19,6 @@ import java.util.OptionalInt;
 ///   session, and so may serve fetches
 /// @param isAheadOfLeader whether the replica has stopped replicating because it has committed
 ///   records that its leader lacks
-/// @param hasDisconnectedIsrMember whether this is a leader without a session with some member of
-///   its ISR, which may therefore have replaced it
 /// @param areTransactionsRecovered `false` while a new leader does not know the state of a
 ///   transaction that it found in its log, so that its last stable offset may be outdated
 /// @param wantsTicks whether a timeout, retry or periodic flush is pending
@@ -38,7 +36,6 @@ public record ReplicaStateSnapshot(
         long logEndOffset,
         boolean isInSyncFollower,
         boolean isAheadOfLeader,
-        boolean hasDisconnectedIsrMember,
         boolean areTransactionsRecovered,
         boolean wantsTicks,
         boolean closed) {
@@ -175,9 +172,10 @@ public record ReplicaStateSnapshot(
         if (offset <= logEndOffset) {
             return new FetchDecision.Wait();
         }
-        // A newer leader may have the offset, and OUT_OF_RANGE makes a consumer reset its position.
-        return hasDisconnectedIsrMember
-                ? new FetchDecision.Rejected(leaderHint())
-                : new FetchDecision.OutOfRange();
+        // The only replica has no successor with its records: a new replica would first have to
+        // copy them from this one, which would then know that replica.
+        return replicas.size() == 1
+                ? new FetchDecision.OutOfRange()
+                : new FetchDecision.ConfirmLeadership();
     }
 }

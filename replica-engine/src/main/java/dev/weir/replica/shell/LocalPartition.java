@@ -113,6 +113,7 @@ public final class LocalPartition implements Partition {
                         services.threads(),
                         processor::view,
                         this::park,
+                        services.ports().links(),
                         repairSource,
                         services.onLogFailure());
         processor.connect(mailbox, reader);
@@ -235,7 +236,8 @@ public final class LocalPartition implements Partition {
                         command.keepsOffsets()
                                 ? OptionalLong.of(batch.baseOffset())
                                 : OptionalLong.empty(),
-                        batch.isTransactional() ? command.transactionalId() : "");
+                        batch.isTransactional() ? command.transactionalId() : "",
+                        command.allowsAnyFirstSequence());
         if (!mailbox.offerInline(new PartitionMailboxMessage.Step(event))) {
             queued.complete(new ProduceOutcome.Overloaded("partition queue"));
         }

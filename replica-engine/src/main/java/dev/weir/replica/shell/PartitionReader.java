@@ -14,6 +14,7 @@ import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsListener;
 import dev.weir.replica.ListOffsetsOutcome;
+import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.FetchDecision;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
@@ -51,6 +52,7 @@ final class PartitionReader {
     private final Executor delayedExecutor;
     private final Supplier<ReplicaStateSnapshot> view;
     private final FetchParker parker;
+    private final ReplicaLinks links;
     private final RepairSource repairSource;
     private final Consumer<LogException> onCorruption;
 
@@ -70,6 +72,7 @@ final class PartitionReader {
             PartitionExecutors threads,
             Supplier<ReplicaStateSnapshot> view,
             FetchParker parker,
+            ReplicaLinks links,
             RepairSource repairSource,
             Consumer<LogException> onCorruption) {
         this.log = log;
@@ -77,6 +80,7 @@ final class PartitionReader {
         this.delayedExecutor = threads.delayed();
         this.view = view;
         this.parker = parker;
+        this.links = links;
         this.repairSource = repairSource;
         this.onCorruption = onCorruption;
     }
@@ -89,17 +93,19 @@ final class PartitionReader {
         var state = view.get();
         var command = fetch.command();
         try {
-            var decision =
-                    state.checkFetch(
-                            command.offset(),
-                            command.leaderEpoch(),
-                            command.allowFollower(),
-                            log.logStartOffset(),
-                            command.isolation());
-            applyDecision(fetch, state, decision);
+            applyDecision(fetch, state, check(command, state));
         } catch (LogException e) {
             fetch.complete(toOutcome(command.offset(), e));
         }
+    }
+
+    private FetchDecision check(FetchParams command, ReplicaStateSnapshot state) {
+        return state.checkFetch(
+                command.offset(),
+                command.leaderEpoch(),
+                command.allowFollower(),
+                log.logStartOffset(),
+                command.isolation());
     }
 
     /// Reads, delays or fails a fetch, according to `decision`.
@@ -115,6 +121,8 @@ final class PartitionReader {
                 }
             }
             case FetchDecision.OutOfRange _ -> fetch.complete(outOfRange(fetch, state));
+            case FetchDecision.ConfirmLeadership _ ->
+                    confirmLeadership(fetch, state.role().leaderEpoch());
             case FetchDecision.Rejected(var hint) ->
                     fetch.complete(new FetchOutcome.Rejected(hint));
             case FetchDecision.Overloaded _ ->
@@ -122,6 +130,32 @@ final class PartitionReader {
             case FetchDecision.Offline(String reason) ->
                     fetch.complete(new FetchOutcome.LogDirOffline(reason));
             case FetchDecision.Closed _ -> fetch.complete(new FetchOutcome.Closed());
+        }
+    }
+
+    private void confirmLeadership(QueuedFetch fetch, int leaderEpoch) {
+        var _ =
+                links.confirmLeadership(log.partition(), leaderEpoch, fetch.command().receivedNs())
+                        .thenAccept(isConfirmed -> onConfirmation(fetch, leaderEpoch, isConfirmed));
+    }
+
+    /// Checks the fetch again, because the log and the replica's role may have changed meanwhile.
+    private void onConfirmation(QueuedFetch fetch, int leaderEpoch, boolean isConfirmed) {
+        var state = view.get();
+        try {
+            var isUnchanged =
+                    state.role().leaderEpoch() == leaderEpoch
+                            && check(fetch.command(), state)
+                                    instanceof FetchDecision.ConfirmLeadership;
+            if (!isUnchanged) {
+                fetch(fetch);
+            } else if (isConfirmed) {
+                fetch.complete(outOfRange(fetch, state));
+            } else {
+                fetch.complete(new FetchOutcome.Rejected(state.leaderHint()));
+            }
+        } catch (LogException e) {
+            fetch.complete(toOutcome(fetch.command().offset(), e));
         }
     }
 
@@ -331,6 +365,7 @@ final class PartitionReader {
             case FetchDecision.Read _,
                     FetchDecision.Wait _,
                     FetchDecision.OutOfRange _,
+                    FetchDecision.ConfirmLeadership _,
                     FetchDecision.Overloaded _ ->
                     resolveOffset(query, state, listener);
         }

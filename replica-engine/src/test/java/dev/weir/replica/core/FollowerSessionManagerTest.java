@@ -291,22 +291,27 @@ class FollowerSessionManagerTest {
         assertThat(leader.highWatermark()).isEqualTo(3);
     }
 
-    /// The follower may have been elected and have accepted more records.
+    /// The follower may have been elected and have accepted more records. A leader that resumes
+    /// from a pause still has its sessions, and a replica outside the ISR can be elected too.
     @Test
-    void offsetBeyondTheEndIsOutOfRangeOnlyWhileTheIsrIsConnected() {
-        var notLeader = new FetchDecision.Rejected(new NotLeaderHint(NODE, 1));
-        assertThat(checkFetch(50)).isEqualTo(notLeader);
+    void offsetBeyondTheEndNeedsConfirmationWhateverTheSessionsAndTheIsr() {
+        var confirm = new FetchDecision.ConfirmLeadership();
+        assertThat(checkFetch(50)).isEqualTo(confirm);
 
         leader.open(OTHER, 7, 1, 0, -1);
-        assertThat(checkFetch(50)).isEqualTo(new FetchDecision.OutOfRange());
+        assertThat(checkFetch(50)).isEqualTo(confirm);
 
         leader.step(new ReplicaEvent.LinkBroken(OTHER, ReplicationLane.IN_SYNC));
-        assertThat(checkFetch(50)).isEqualTo(notLeader);
+        assertThat(checkFetch(50)).isEqualTo(confirm);
         assertThat(checkFetch(-1)).isEqualTo(new FetchDecision.OutOfRange());
 
         leader.image(
                 assignment(NODE, 1, 2, List.of(NODE, OTHER), List.of(NODE)),
                 config(Durability.FSYNC, 1));
+        assertThat(checkFetch(50)).isEqualTo(confirm);
+
+        leader.image(
+                assignment(NODE, 1, 3, List.of(NODE), List.of(NODE)), config(Durability.FSYNC, 1));
         assertThat(checkFetch(50)).isEqualTo(new FetchDecision.OutOfRange());
     }
 

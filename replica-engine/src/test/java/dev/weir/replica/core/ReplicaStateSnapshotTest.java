@@ -40,7 +40,6 @@ class ReplicaStateSnapshotTest {
                 9,
                 false,
                 false,
-                false,
                 isRecovered,
                 false,
                 false);
@@ -48,8 +47,8 @@ class ReplicaStateSnapshotTest {
 
     private static ReplicaStateSnapshot closed(List<Integer> replicas) {
         return new ReplicaStateSnapshot(
-                NODE, FOLLOWER, 1, replicas, replicas, 6, 6, 0, 9, 9, true, false, false, true,
-                false, true);
+                NODE, FOLLOWER, 1, replicas, replicas, 6, 6, 0, 9, 9, true, false, true, false,
+                true);
     }
 
     private static boolean isStableOffsetCurrent(ReplicaStateSnapshot view) {

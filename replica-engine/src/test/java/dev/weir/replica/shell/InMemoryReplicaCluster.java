@@ -27,8 +27,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /// Runs the replicas of one partition on several in-memory nodes, all on the test's thread. The
 /// test controls message delivery, and a fake controller accepts every ISR proposal that is not
@@ -48,6 +50,9 @@ public final class InMemoryReplicaCluster {
 
     // The backing arrays of pushes that were sent from the heap rather than from a mapped file.
     final List<byte[]> pushedArrays = new ArrayList<>();
+
+    /// The confirmations of leadership that replicas have requested, for the test to complete.
+    final ArrayDeque<CompletableFuture<Boolean>> confirmations = new ArrayDeque<>();
 
     int peakBytesHeld;
 
@@ -241,6 +246,14 @@ public final class InMemoryReplicaCluster {
                 waiting.add(resume);
             }
             return link.writable;
+        }
+
+        @Override
+        public CompletableFuture<Boolean> confirmLeadership(
+                TopicIdPartition partition, int epoch, OptionalLong receivedNs) {
+            var result = new CompletableFuture<Boolean>();
+            confirmations.add(result);
+            return result;
         }
     }
 

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /// The state of one partition in a fetch session: the client's fetch offset and limits, the offsets
 /// last reported to it, and the data for the response being built.
@@ -188,17 +189,23 @@ final class CachedPartition {
     }
 
     /// Reads the available records at the fetch offset without waiting.
-    void read(int limitBytes, FetchListener listener) {
-        var _ = fetch(offset, Math.min(maxBytes, limitBytes), false, listener);
+    ///
+    /// @param receivedNs see [FetchParams#receivedNs]
+    void read(int limitBytes, OptionalLong receivedNs, FetchListener listener) {
+        var _ = fetch(offset, Math.min(maxBytes, limitBytes), false, receivedNs, listener);
     }
 
     /// Starts a read that waits for records beyond those already observed.
     void await(FetchListener listener) {
-        pending = fetch(observedEndOffset, maxBytes, true, listener);
+        pending = fetch(observedEndOffset, maxBytes, true, OptionalLong.empty(), listener);
     }
 
     private PendingFetch fetch(
-            long fromOffset, int limitBytes, boolean waits, FetchListener listener) {
+            long fromOffset,
+            int limitBytes,
+            boolean waits,
+            OptionalLong receivedNs,
+            FetchListener listener) {
         fetchId++;
         return replica()
                 .fetch(
@@ -209,7 +216,8 @@ final class CachedPartition {
                                 waits,
                                 allowsFollower,
                                 isolation,
-                                true),
+                                true,
+                                receivedNs),
                         listener);
     }
 

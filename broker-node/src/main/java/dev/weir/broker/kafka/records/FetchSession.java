@@ -161,6 +161,7 @@ final class FetchSession {
                 int fetchId = cached.nextFetchId();
                 cached.read(
                         remainingBytes,
+                        inFlight.receivedNs(),
                         outcome ->
                                 serialExecutor.run(
                                         () -> onRead(inFlight, queue, cached, fetchId, outcome)));

@@ -19,6 +19,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Future;
 
 /// The state of one `Fetch` request in progress: its size limits, its memory lease, and the
@@ -41,6 +42,7 @@ final class InFlightFetch {
 
     private final FetchRequestData request;
     private final KafkaCall call;
+    private final OptionalLong receivedNs = OptionalLong.of(System.nanoTime());
     private final boolean isFull;
     private final FetchResponseData response;
     private final int minBytes;
@@ -88,6 +90,11 @@ final class InFlightFetch {
 
     FetchRequestData request() {
         return request;
+    }
+
+    /// Returns the `System.nanoTime` at which the node had received the request.
+    OptionalLong receivedNs() {
+        return receivedNs;
     }
 
     IsolationLevel isolation() {
