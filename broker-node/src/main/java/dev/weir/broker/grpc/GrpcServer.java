@@ -2,6 +2,7 @@
 package dev.weir.broker.grpc;
 
 import dev.weir.broker.admission.ConnectionAdmission;
+import dev.weir.broker.admission.ConnectionSlot;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.limits.NodeProbes;
 import dev.weir.broker.limits.NodeReadiness;
@@ -45,15 +46,14 @@ public final class GrpcServer implements AutoCloseable {
 
     private static final int RESET_WINDOW_S = 30;
     private static final int MAX_HEADER_BYTES = 8 * 1024;
-    private static final long HTTP2_HANDSHAKE_TIMEOUT_MS = 10_000;
+    private static final long NODE_HANDSHAKE_TIMEOUT_MS = 10_000;
 
-    /// The HTTP/2 flow-control window. It fits the five batches of 256 KiB that a producer may have
-    /// in flight to one partition; with 1 MiB, the producer would wait for each window update. A
-    /// connection that is not being read buffers this much.
-    private static final int FLOW_WINDOW_BYTES = 2 * 1024 * 1024;
+    /// A listener allows one `Watch` call for each connection, as far as the heap has
+    /// [#HEAP_BYTES_PER_HEALTH_STREAM] for each, and at least this many.
+    private static final int MIN_HEALTH_STREAMS = 4_096;
 
-    /// The `Watch` calls of a listener. Each takes a few KiB.
-    private static final int MAX_HEALTH_STREAMS = 4_096;
+    /// About twenty times what a `Watch` call takes.
+    private static final int HEAP_BYTES_PER_HEALTH_STREAM = 32 << 10;
 
     /// The calls of each version of the reflection service. Each can buffer a flow-control window.
     private static final int MAX_REFLECTION_STREAMS = 32;
@@ -156,6 +156,11 @@ public final class GrpcServer implements AutoCloseable {
             ListenerSetup setup)
             throws IOException {
         var health = new NodeHealthService();
+        long fittingStreams = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_HEALTH_STREAM;
+        int healthStreams =
+                Math.max(
+                        MIN_HEALTH_STREAMS,
+                        (int) Math.min(fittingStreams, listener.maxConnections()));
         var http2 = LargeHttp2Frames.wrap(InsecureServerCredentials.create());
         var builder =
                 NettyServerBuilder.forAddress(
@@ -173,7 +178,7 @@ public final class GrpcServer implements AutoCloseable {
                         .workerEventLoopGroup(loops.workers())
                         .directExecutor()
                         .handshakeTimeout(
-                                setup.handshakeTimeoutMs() + HTTP2_HANDSHAKE_TIMEOUT_MS,
+                                setup.handshakeTimeoutMs() + firstBytesTimeoutMs(listener),
                                 TimeUnit.MILLISECONDS)
                         .intercept(
                                 new CallerInterceptor(
@@ -181,7 +186,7 @@ public final class GrpcServer implements AutoCloseable {
                                         listener.authentication()::anonymousPrincipal,
                                         listener.peerType() == PeerType.NODES))
                         .addStreamTracerFactory(new StandardServiceLimiter.WireSizeTracers())
-                        .addService(StandardServiceLimiter.wrap(health, MAX_HEALTH_STREAMS));
+                        .addService(StandardServiceLimiter.wrap(health, healthStreams));
         for (var reflection : List.of(ProtoReflectionServiceV1.newInstance(), legacyReflection())) {
             builder.addService(StandardServiceLimiter.wrap(reflection, MAX_REFLECTION_STREAMS));
         }
@@ -202,6 +207,14 @@ public final class GrpcServer implements AutoCloseable {
         return new GrpcServer(builder.build().start(), health, setup);
     }
 
+    /// gRPC's handshake timeout also ends the connections whose protocol is not known yet. A client
+    /// that must log in has the shorter deadline of its [ConnectionSlot].
+    private static long firstBytesTimeoutMs(ListenerConfig listener) {
+        return listener.peerType() == PeerType.CLIENTS
+                ? ConnectionSlot.FIRST_BYTES_TIMEOUT_MS
+                : NODE_HANDSHAKE_TIMEOUT_MS;
+    }
+
     private static void applyLimits(NettyServerBuilder builder, ListenerConfig listener) {
         builder.maxConcurrentCallsPerConnection(listener.maxCalls())
                 .maxInboundMessageSize(listener.maxMessageBytes())
@@ -210,7 +223,10 @@ public final class GrpcServer implements AutoCloseable {
                                 + (listener.authentication().acceptsTokens()
                                         ? AuthenticationService.MAX_TOKEN_BYTES
                                         : 0))
-                .flowControlWindow(FLOW_WINDOW_BYTES)
+                .flowControlWindow(
+                        listener.peerType() == PeerType.CLIENTS
+                                ? ReceiveWindow.INITIAL_BYTES
+                                : ReceiveWindow.MAX_BYTES)
                 .keepAliveTime(KEEP_ALIVE_TIME_MS, TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(listener.keepAliveTimeoutMs(), TimeUnit.MILLISECONDS);
         if (listener.peerType() == PeerType.CLIENTS) {

@@ -3,6 +3,7 @@ package dev.weir.broker.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
+import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.metrics.ConnectionRefusals;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.metrics.RefusalCause;
@@ -38,6 +39,13 @@ public final class ConnectionAdmission {
     /// The number of connections above the limit that only super users can have.
     static final int SUPER_USER_RESERVE = 64;
 
+    /// The heap that a connection takes with one gRPC call, which is more than with Kafka's
+    /// protocol.
+    public static final int CONNECTION_BYTES = 8 << 10;
+
+    /// The heap that TLS adds to a connection.
+    public static final int TLS_BYTES = 8 << 10;
+
     private static final int MIN_PENDING = 32;
 
     /// A user with fewer connections is refused only at the limit, so that small limits can be
@@ -58,6 +66,13 @@ public final class ConnectionAdmission {
 
     @GuardedBy("this")
     private final FairShare admitted;
+
+    /// Null if connections are limited only by their number.
+    @GuardedBy("this")
+    private @Nullable MemoryBudget memory;
+
+    @GuardedBy("this")
+    private int connectionBytes;
 
     private ConnectionAdmission(
             int maxConnections,
@@ -111,11 +126,19 @@ public final class ConnectionAdmission {
                 () -> {});
     }
 
-    /// Returns the admission of the console's or the metrics listener.
+    /// Returns the admission of the console's or the metrics listener. Its handler admits each
+    /// connection. Those without credentials share the limit by address.
     public static ConnectionAdmission ofHttp(
             int maxConnections, AuthenticationService authentication, ConnectionRefusals refusals) {
         return new ConnectionAdmission(
                 maxConnections, true, authentication, refusals, _ -> {}, () -> {});
+    }
+
+    /// Admits the connections of users only while they fit their owners' shares of `budget`. Call
+    /// it before the listener starts.
+    public synchronized void chargeMemory(MemoryBudget budget, boolean hasTls) {
+        memory = budget;
+        connectionBytes = CONNECTION_BYTES + (hasTls ? TLS_BYTES : 0);
     }
 
     /// Returns the maximum number of pending and admitted connections together.
@@ -139,7 +162,10 @@ public final class ConnectionAdmission {
         openConnections.accept(1);
         var principal = certificatePrincipal(connection);
         if (principal == null) {
-            slot.startDeadline();
+            slot.startDeadline(
+                    isLoginRequired
+                            ? ConnectionSlot.LOGIN_TIMEOUT_MS
+                            : ConnectionSlot.FIRST_BYTES_TIMEOUT_MS);
         }
         if (principal == null || !slot.admit(principal)) {
             pending.addReplacing(slot.network(), slot).ifPresent(ConnectionSlot::evict);
@@ -167,33 +193,59 @@ public final class ConnectionAdmission {
             return null;
         }
         var client =
-                ClientInfo.of("tls", connection.remoteAddress(), TlsAcceptor.sessionOf(connection));
+                ClientInfo.of(
+                        "tls",
+                        connection.remoteAddress(),
+                        TlsAcceptor.sessionOf(connection),
+                        connection::isOpen);
         return authentication.connect(client).certificatePrincipal();
     }
 
     /// Counts a connection toward the limit, unless that refuses it.
-    synchronized boolean tryAcquire(Principal principal) {
-        var owner = ownerOf(principal);
+    synchronized boolean tryAcquire(Principal principal, InetAddress network) {
+        var owner = ownerOf(principal, network);
         boolean fits;
         if (!(principal instanceof Principal.User)) {
             fits = admitted.used() < maxConnections + SUPER_USER_RESERVE;
-        } else if (principal.equals(Principal.ANONYMOUS)
+        } else if ((principal.equals(Principal.ANONYMOUS) && !isLoginRequired)
                 || admitted.usedBy(owner) < MIN_USER_SHARE) {
             fits = admitted.used() < maxConnections;
         } else {
             fits = admitted.admits(owner, 1);
         }
+        fits = fits && tryCharge(owner);
         if (fits) {
             admitted.add(owner, 1);
         }
         return fits;
     }
 
-    synchronized void release(Principal principal) {
-        admitted.add(ownerOf(principal), -1);
+    /// An owner with few connections gets another even if its requests have used up its share.
+    @GuardedBy("this")
+    private boolean tryCharge(ResourceOwner owner) {
+        if (memory == null) {
+            return true;
+        }
+        var share = memory.forOwner(owner);
+        if (owner.equals(ResourceOwner.SYSTEM) || admitted.usedBy(owner) < MIN_USER_SHARE) {
+            share.charge(connectionBytes);
+            return true;
+        }
+        return share.tryAcquireWithinShare(connectionBytes);
     }
 
-    private static ResourceOwner ownerOf(Principal principal) {
+    synchronized void release(Principal principal, InetAddress network) {
+        var owner = ownerOf(principal, network);
+        admitted.add(owner, -1);
+        if (memory != null) {
+            memory.forOwner(owner).release(connectionBytes);
+        }
+    }
+
+    private static ResourceOwner ownerOf(Principal principal, InetAddress network) {
+        if (principal.equals(Principal.ANONYMOUS)) {
+            return ResourceOwner.address(network.getHostAddress(), "");
+        }
         return principal instanceof Principal.User(var name)
                 ? ResourceOwner.user(name)
                 : ResourceOwner.SYSTEM;

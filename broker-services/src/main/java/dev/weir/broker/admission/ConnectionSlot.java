@@ -30,6 +30,11 @@ public final class ConnectionSlot {
     /// The time within which a client must log in.
     public static final long LOGIN_TIMEOUT_MS = 10_000;
 
+    /// The time within which a client that needs no login, or has a certificate, must send its
+    /// first bytes. Some Kafka clients connect long before their first request, so this is Kafka's
+    /// default `connections.max.idle.ms`.
+    public static final long FIRST_BYTES_TIMEOUT_MS = 600_000;
+
     static final AttributeKey<ConnectionSlot> KEY = AttributeKey.valueOf("weir-connection-slot");
 
     /// The time for the client of a rejected connection to send a request and get the error.
@@ -113,7 +118,7 @@ public final class ConnectionSlot {
         if (state != State.PENDING) {
             return;
         }
-        if (admission.tryAcquire(client)) {
+        if (admission.tryAcquire(client, network)) {
             principal = client;
             state = State.ADMITTED;
             admission.removePending(network, this);
@@ -123,6 +128,11 @@ public final class ConnectionSlot {
             admission.recordRefusal(RefusalCause.CONNECTION_LIMIT, channel);
             schedule(this::expire, REJECTED_TIMEOUT_MS);
         }
+    }
+
+    /// Returns whether the node has not closed the connection, or noticed that its peer has.
+    public boolean isOpen() {
+        return state != State.CLOSED;
     }
 
     public boolean isAdmitted() {
@@ -162,8 +172,8 @@ public final class ConnectionSlot {
         return network;
     }
 
-    synchronized void startDeadline() {
-        schedule(this::expire, LOGIN_TIMEOUT_MS);
+    synchronized void startDeadline(long timeoutMs) {
+        schedule(this::expire, timeoutMs);
     }
 
     private void expire() {
@@ -197,7 +207,7 @@ public final class ConnectionSlot {
         cancelTimer();
         admission.removePending(network, this);
         if (principal != null) {
-            admission.release(principal);
+            admission.release(principal, network);
             principal = null;
         }
     }
