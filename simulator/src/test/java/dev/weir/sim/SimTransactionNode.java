@@ -24,6 +24,7 @@ import dev.weir.broker.transaction.core.TransactionSettings;
 import dev.weir.broker.transaction.core.TransactionShard;
 import dev.weir.broker.transaction.core.TransactionSnapshot;
 import dev.weir.broker.transaction.wire.TransactionRecordCodec;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
@@ -347,6 +348,7 @@ final class SimTransactionNode implements SimulationEngine.Process, CoordinatorE
     void submit(TransactionEvent.Request request, CoordinatorListener<TransactionEffect> listener) {
         broker().transactions()
                 .submitWhenLoaded(
+                        ResourceOwner.SYSTEM,
                         _ -> simulation.shardOf(request.transactionalId()),
                         request.callId(),
                         request,

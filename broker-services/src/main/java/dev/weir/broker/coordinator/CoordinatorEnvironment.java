@@ -2,6 +2,7 @@
 package dev.weir.broker.coordinator;
 
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
@@ -20,6 +21,12 @@ public interface CoordinatorEnvironment extends Executor {
     @Override
     default void execute(Runnable task) {
         schedule(0, task);
+    }
+
+    /// Runs the task of a client on the coordinator thread. The tasks of one owner keep their
+    /// order, but those of other owners and of [#schedule] may overtake them.
+    default void execute(ResourceOwner owner, Runnable task) {
+        execute(task);
     }
 
     /// Returns the current time.

@@ -25,6 +25,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /// Takes requests to the coordinator of a key, which is the leader of the key's partition of a
@@ -54,14 +55,24 @@ public record CoordinatorRouter(
     ///
     /// @param unknown provides the error with which the result fails if the topic does not exist
     public CompletableFuture<RouteTarget> targetOfExisting(String key, Supplier<ApiError> unknown) {
-        return imageWithTopic(true)
-                .thenApply(
-                        image ->
-                                target(
-                                        key,
-                                        topic.find(image)
-                                                .orElseThrow(
-                                                        () -> new ApiException(unknown.get()))));
+        return targetsOfExisting(_ -> unknown.get()).apply(key);
+    }
+
+    /// Like [#targetOfExisting(String, Supplier)], for all keys of one request. If this node does
+    /// not know the topic, it asks the controller only once. The function is thread-safe.
+    public Function<String, CompletableFuture<RouteTarget>> targetsOfExisting(
+            Function<String, ApiError> unknown) {
+        // Nothing is asked before the first key, which the caller has authorized.
+        var start = new CompletableFuture<Void>();
+        var existing = start.thenCompose(_ -> imageWithTopic(true)).thenApply(topic::find);
+        return key -> {
+            start.complete(null);
+            return existing.thenApply(
+                    found ->
+                            target(
+                                    key,
+                                    found.orElseThrow(() -> new ApiException(unknown.apply(key)))));
+        };
     }
 
     /// Like [#targetOfExisting(String, Supplier)], for a partition index.

@@ -2,6 +2,7 @@
 package dev.weir.broker.coordinator;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
@@ -86,7 +87,7 @@ public final class CoordinatorRuntime<
         return lastCallId.incrementAndGet();
     }
 
-    /// Submits an event to a shard.
+    /// Submits the event of a node to a shard. It does not wait behind the events of clients.
     ///
     /// @param partitionOf selects the shard's partition of the coordinator's topic
     /// @param listener receives the effects for `callId`, or is notified that this node is not the
@@ -96,17 +97,23 @@ public final class CoordinatorRuntime<
             long callId,
             E event,
             CoordinatorListener<F> listener) {
-        environment.execute(
-                () -> {
-                    if (!trySubmit(partitionOf, callId, event, listener)) {
-                        listener.onNotAccepted();
-                    }
-                });
+        environment.execute(() -> submitOrReject(partitionOf, callId, event, listener));
     }
 
-    /// Like [#submit], for a call of a client. If this node is about to become the coordinator, the
-    /// call waits up to two seconds for its shard, because some clients do not retry.
+    /// Like [#submit], for a stream of a client. The event waits for its owner's turn.
+    public void submitInTurn(
+            ResourceOwner owner,
+            Function<TopicImage, TopicIdPartition> partitionOf,
+            long callId,
+            E event,
+            CoordinatorListener<F> listener) {
+        environment.execute(owner, () -> submitOrReject(partitionOf, callId, event, listener));
+    }
+
+    /// Like [#submitInTurn], for a call. If this node is about to become the coordinator, the call
+    /// waits up to two seconds for its shard, because some clients do not retry.
     public void submitWhenLoaded(
+            ResourceOwner owner,
             Function<TopicImage, TopicIdPartition> partitionOf,
             long callId,
             E event,
@@ -123,14 +130,25 @@ public final class CoordinatorRuntime<
                     return true;
                 };
         environment.execute(
+                owner,
                 () -> {
                     long nowMs = environment.now().nowMs();
                     waitingCalls.retry(nowMs);
                     if (!attempt.getAsBoolean()) {
-                        waitingCalls.add(attempt, listener::onNotAccepted, nowMs);
+                        waitingCalls.add(owner, attempt, listener::onNotAccepted, nowMs);
                         scheduleTickIn(LOADING_TICK_MS);
                     }
                 });
+    }
+
+    private void submitOrReject(
+            Function<TopicImage, TopicIdPartition> partitionOf,
+            long callId,
+            E event,
+            CoordinatorListener<F> listener) {
+        if (!trySubmit(partitionOf, callId, event, listener)) {
+            listener.onNotAccepted();
+        }
     }
 
     /// Submits an event if its shard is active.
@@ -171,6 +189,12 @@ public final class CoordinatorRuntime<
     /// @return the concatenated results; empty unless all partitions that this node leads are
     ///   loaded
     public <T> CompletableFuture<Optional<List<T>>> readAll(Function<S, List<T>> query) {
+        return readAll(ResourceOwner.SYSTEM, query);
+    }
+
+    /// Like [#readAll(Function)], for a client. The query waits for its owner's turn.
+    public <T> CompletableFuture<Optional<List<T>>> readAll(
+            ResourceOwner owner, Function<S, List<T>> query) {
         return CompletableFuture.supplyAsync(
                 () -> {
                     if (!shards.keySet().equals(ledPartitions().keySet())
@@ -181,7 +205,7 @@ public final class CoordinatorRuntime<
                     shards.values().forEach(each -> results.addAll(query.apply(each.shard())));
                     return Optional.of(results);
                 },
-                environment);
+                task -> environment.execute(owner, task));
     }
 
     @Override

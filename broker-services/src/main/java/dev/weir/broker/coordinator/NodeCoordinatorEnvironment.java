@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.coordinator;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.image.ClusterImage;
@@ -21,8 +24,9 @@ import java.util.function.BooleanSupplier;
 
 /// The environment of a coordinator on a running node, with one dedicated thread.
 ///
-/// The thread's queue holds only the in-flight events of streams and calls, which their owners
-/// bound.
+/// The tasks of clients wait in a [FairTaskQueue], and only one of them at a time in the thread's
+/// own queue. An owner's backlog therefore delays neither other owners nor commits and timers. The
+/// queues hold only the in-flight events of streams and calls, which their senders bound.
 public final class NodeCoordinatorEnvironment implements CoordinatorEnvironment, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeCoordinatorEnvironment.class);
@@ -31,6 +35,9 @@ public final class NodeCoordinatorEnvironment implements CoordinatorEnvironment,
     private final PartitionRegistry partitions;
     private final BooleanSupplier mayExpire;
     private final ScheduledThreadPoolExecutor executor;
+
+    @GuardedBy("this")
+    private final FairTaskQueue clientTasks = new FairTaskQueue();
 
     /// @param name the name of the thread, without the prefix `weir-`
     /// @param mayExpire whether this node's wall clock is reliable enough to expire stored state
@@ -51,6 +58,39 @@ public final class NodeCoordinatorEnvironment implements CoordinatorEnvironment,
     @Override
     public void schedule(long delayMs, Runnable task) {
         var _ = executor.schedule(() -> run(task), delayMs, TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public synchronized void execute(ResourceOwner owner, Runnable task) {
+        if (executor.isShutdown()) {
+            return;
+        }
+        if (clientTasks.isEmpty()) {
+            execute(this::runClientTask);
+        }
+        clientTasks.add(owner, task);
+    }
+
+    /// Runs the next task of a client, and returns whether there was one.
+    private boolean runClientTask() {
+        Runnable task;
+        synchronized (this) {
+            task = clientTasks.poll();
+            if (!clientTasks.isEmpty()) {
+                execute(this::runClientTask);
+            }
+        }
+        if (task != null) {
+            run(task);
+        }
+        return task != null;
+    }
+
+    private void runAllClientTasks() {
+        boolean hasRun;
+        do {
+            hasRun = runClientTask();
+        } while (hasRun);
     }
 
     private static void run(Runnable task) {
@@ -80,14 +120,15 @@ public final class NodeCoordinatorEnvironment implements CoordinatorEnvironment,
         return partitions.find(id);
     }
 
-    /// Returns the number of tasks and timers that have not run yet.
+    /// Returns the number of tasks and timers that have not run yet, without those of clients.
     public int queuedTasks() {
         return executor.getQueue().size();
     }
 
     /// Stops the thread after the tasks that are already due. Later tasks are discarded.
     @Override
-    public void close() {
+    public synchronized void close() {
+        execute(this::runAllClientTasks);
         executor.shutdown();
     }
 }

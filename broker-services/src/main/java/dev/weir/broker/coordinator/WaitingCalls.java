@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.coordinator;
 
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
+
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
 
@@ -11,20 +14,23 @@ final class WaitingCalls {
     /// The longest wait of a call.
     static final long MAX_WAIT_MS = 2_000;
 
-    /// Further calls are rejected at once.
-    static final int MAX_CALLS = 1_000;
+    /// The limit that the owners share. One client can have at least 1,000 calls.
+    static final int MAX_CALLS = 1_400;
 
-    private record Call(BooleanSupplier attempt, Runnable reject, long deadlineMs) {}
+    private record Call(
+            ResourceOwner owner, BooleanSupplier attempt, Runnable reject, long deadlineMs) {}
 
     private final ArrayDeque<Call> calls = new ArrayDeque<>();
+    private final FairShare share = new FairShare(MAX_CALLS);
 
-    /// Adds a call, or rejects it if too many are waiting.
+    /// Adds a call, or rejects it if its owner has its share of the waiting calls.
     ///
     /// @param attempt submits or rejects the call and returns `true`, or returns `false` if the
     ///   call must keep waiting
-    void add(BooleanSupplier attempt, Runnable reject, long nowMs) {
-        if (calls.size() < MAX_CALLS) {
-            calls.add(new Call(attempt, reject, nowMs + MAX_WAIT_MS));
+    void add(ResourceOwner owner, BooleanSupplier attempt, Runnable reject, long nowMs) {
+        if (share.admits(owner, 1)) {
+            share.add(owner, 1);
+            calls.add(new Call(owner, attempt, reject, nowMs + MAX_WAIT_MS));
         } else {
             reject.run();
         }
@@ -38,12 +44,14 @@ final class WaitingCalls {
     void retry(long nowMs) {
         for (int remaining = calls.size(); remaining > 0; remaining--) {
             var call = calls.remove();
+            share.add(call.owner(), -1);
             if (call.attempt().getAsBoolean()) {
                 continue;
             }
             if (call.deadlineMs() <= nowMs) {
                 call.reject().run();
             } else {
+                share.add(call.owner(), 1);
                 calls.add(call);
             }
         }

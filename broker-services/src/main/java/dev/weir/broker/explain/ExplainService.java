@@ -120,7 +120,7 @@ public record ExplainService(
                 groups.targetOfExisting(group),
                 LeaderRequest.of(
                         () ->
-                                groups.snapshot(group)
+                                groups.snapshot(group, caller)
                                         .thenComposeAsync(
                                                 found -> atCoordinator(found, caller), pool),
                         (node, context) -> ExplainCodec.call(peers, node, context, group)),

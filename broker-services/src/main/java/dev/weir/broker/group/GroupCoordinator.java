@@ -118,7 +118,7 @@ public final class GroupCoordinator implements AutoCloseable {
 
     /// Submits an event for a group to the coordinator thread.
     ///
-    /// @param owner pays for the memory that the event adds to the group
+    /// @param owner pays for the memory that the event adds to the group, and waits for its turn
     /// @param event an event that carries `callId`
     /// @param listener receives the effects of this event and of later events with the same call
     ///   id, or is notified that this node is not the coordinator
@@ -128,7 +128,8 @@ public final class GroupCoordinator implements AutoCloseable {
             long callId,
             GroupEvent event,
             CoordinatorListener<GroupEffect> listener) {
-        runtime.submit(
+        runtime.submitInTurn(
+                owner,
                 topic -> CoordinatorTopic.partitionOf(group, topic),
                 callId,
                 new Input(group, event, owner),
@@ -137,15 +138,15 @@ public final class GroupCoordinator implements AutoCloseable {
 
     /// Like [#submit], for a call; see [CoordinatorRuntime#submitWhenLoaded].
     void submitWhenLoaded(
-            String group,
-            ResourceOwner owner,
+            ResourceOwner sender,
             long callId,
-            GroupEvent event,
+            Input input,
             CoordinatorListener<GroupEffect> listener) {
         runtime.submitWhenLoaded(
-                topic -> CoordinatorTopic.partitionOf(group, topic),
+                sender,
+                topic -> CoordinatorTopic.partitionOf(input.group(), topic),
                 callId,
-                new Input(group, event, owner),
+                input,
                 listener);
     }
 
@@ -168,7 +169,12 @@ public final class GroupCoordinator implements AutoCloseable {
     /// Returns snapshots of all groups that this node coordinates, or empty while some of them are
     /// still loading.
     public CompletableFuture<Optional<List<GroupSnapshot>>> groups() {
-        return runtime.readAll(GroupCoordinatorShard::groups);
+        return groupsFor(ResourceOwner.SYSTEM);
+    }
+
+    /// Like [#groups], in the turn of a client.
+    CompletableFuture<Optional<List<GroupSnapshot>>> groupsFor(ResourceOwner sender) {
+        return runtime.readAll(sender, GroupCoordinatorShard::groups);
     }
 
     /// Stops coordinating all groups. Open streams and calls are notified that this node is no

@@ -98,14 +98,31 @@ public final class GroupOffsetService {
     public record FetchedOffset(
             String topic, TopicIdPartition partition, long offset, String metadata) {}
 
+    /// A copy of a group's committed offsets, from which each entry of a request selects its part.
+    @FunctionalInterface
+    public interface GroupOffsets {
+
+        /// @param topics null for all topics that have offsets and that the caller may describe
+        /// @return one result for each of `topics`, in order
+        List<TopicOffsets> select(@Nullable List<TopicPartitions> topics);
+    }
+
+    /// The ids and epochs of a group's members at one time.
+    @FunctionalInterface
+    public interface MemberEpochs {
+
+        /// Returns `UNKNOWN_MEMBER` or `FENCED_EPOCH`; empty if the id and the epoch are current,
+        /// or if the group does not use the consumer protocol.
+        Optional<GroupError> check(@Nullable String memberId, int epoch);
+    }
+
     /// Returns a group's committed offsets. A group that does not exist has none. Waits briefly if
     /// the coordinator is loading, because librdkafka passes `NOT_COORDINATOR` to the application.
     ///
-    /// @param topics null for all topics that have offsets and that the caller may describe
+    /// @param topics the partitions that will be selected; null for all
     /// @param requiresStable whether to wait briefly for the transactions that have an offset for a
     ///   requested partition, and to report the partitions that still have one (KIP-447)
-    /// @return one result for each of `topics`, in order
-    public CompletableFuture<List<TopicOffsets>> fetch(
+    public CompletableFuture<GroupOffsets> fetch(
             String group,
             @Nullable List<TopicPartitions> topics,
             boolean requiresStable,
@@ -116,15 +133,15 @@ public final class GroupOffsetService {
                                 ? new GroupEvent.StableOffsetFetch(id, requested(topics, caller))
                                 : new GroupEvent.OffsetFetch(id);
         return router.authorize(caller, Operation.DESCRIBE, group)
-                .thenCompose(_ -> router.submit(group, event))
-                .thenApply(
+                .thenCompose(_ -> router.submitUncharged(group, caller, event))
+                .<GroupOffsets>thenApply(
                         effect -> {
                             var response = (GroupEffect.OffsetFetchResponse) effect;
                             var unstable =
                                     requiresStable
                                             ? response.pending()
                                             : Collections.<TopicIdPartition>emptySortedSet();
-                            return select(response.offsets(), unstable, topics, caller);
+                            return part -> select(response.offsets(), unstable, part, caller);
                         });
     }
 
@@ -195,7 +212,8 @@ public final class GroupOffsetService {
             String group, Set<TopicIdPartition> ids, RequestContext caller) {
         Predicate<TopicIdPartition> isRequested =
                 ids.isEmpty() ? requested(null, caller) : ids::contains;
-        return router.submit(group, callId -> new GroupEvent.StableOffsetFetch(callId, isRequested))
+        return router.submitUncharged(
+                        group, caller, id -> new GroupEvent.StableOffsetFetch(id, isRequested))
                 .thenApply(
                         effect -> {
                             var response = (GroupEffect.OffsetFetchResponse) effect;
@@ -224,31 +242,28 @@ public final class GroupOffsetService {
         return fetched;
     }
 
-    /// Checks the id and epoch with which a consumer protocol member fetches offsets (KIP-848).
-    /// After a rebalance all members do so, and share one snapshot, which must not be copied.
-    ///
-    /// @return `UNKNOWN_MEMBER` or `FENCED_EPOCH`; empty if both are current, or if the group uses
-    ///   another protocol
-    public CompletableFuture<Optional<GroupError>> checkMember(
-            String group, @Nullable String memberId, int epoch, RequestContext caller) {
+    /// Returns the ids and epochs with which consumer protocol members may fetch offsets (KIP-848).
+    public CompletableFuture<MemberEpochs> memberEpochs(String group, RequestContext caller) {
         return router.authorize(caller, Operation.DESCRIBE, group)
-                .thenCompose(_ -> router.snapshot(group))
-                .thenApply(found -> memberError(found, memberId, epoch));
+                .thenCompose(_ -> router.snapshot(group, caller))
+                .thenApply(GroupOffsetService::epochsOf);
     }
 
-    private static Optional<GroupError> memberError(
-            GroupSnapshot group, @Nullable String memberId, int epoch) {
+    private static MemberEpochs epochsOf(GroupSnapshot group) {
         if (!group.isConsumerProtocol()) {
-            return Optional.empty();
+            return (_, _) -> Optional.empty();
         }
+        var epochs = new HashMap<String, Long>();
         for (var member : group.members()) {
-            if (member.state().memberId().equals(memberId)) {
-                return member.state().epoch() == epoch
-                        ? Optional.empty()
-                        : Optional.of(GroupError.FENCED_EPOCH);
-            }
+            epochs.put(member.state().memberId(), (long) member.state().epoch());
         }
-        return Optional.of(GroupError.UNKNOWN_MEMBER);
+        return (memberId, epoch) -> {
+            var current = epochs.get(memberId);
+            if (current == null) {
+                return Optional.of(GroupError.UNKNOWN_MEMBER);
+            }
+            return current == epoch ? Optional.empty() : Optional.of(GroupError.FENCED_EPOCH);
+        };
     }
 
     private List<TopicOffsets> select(
@@ -487,7 +502,7 @@ public final class GroupOffsetService {
                 .thenCompose(
                         _ -> {
                             requested.forEach(each -> batch.add(each, ""));
-                            return router.snapshot(group);
+                            return router.snapshot(group, caller);
                         })
                 .thenCompose(snapshot -> delete(snapshot, batch));
     }

@@ -7,6 +7,7 @@ import dev.weir.broker.coordinator.CoordinatorListener;
 import dev.weir.broker.coordinator.CoordinatorRouter;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupError;
 import dev.weir.broker.group.core.GroupEvent;
@@ -90,10 +91,23 @@ public record GroupRouter(
         return routes().call(caller, target, retry, request);
     }
 
-    /// Like [#submit(String, RequestContext, LongFunction)], for a request that cannot enlarge the
-    /// group.
-    CompletableFuture<GroupEffect> submit(String group, LongFunction<GroupEvent> event) {
-        return submit(group, coordinator.nextCallId(), Retry.ALWAYS, event);
+    /// Like [#submit], for a request that cannot enlarge the group.
+    CompletableFuture<GroupEffect> submitUncharged(
+            String group, RequestContext caller, LongFunction<GroupEvent> event) {
+        return submitUncharged(group, caller, coordinator.nextCallId(), Retry.ALWAYS, event);
+    }
+
+    /// Submits a request that cannot enlarge the group.
+    ///
+    /// @param retry with `IF_NOT_APPLIED`, the request fails with `CHANGE_OUTCOME_UNKNOWN` if the
+    ///   coordinator changes after it has accepted the request
+    CompletableFuture<GroupEffect> submitUncharged(
+            String group,
+            RequestContext caller,
+            long callId,
+            Retry retry,
+            LongFunction<GroupEvent> event) {
+        return send(caller.owner(), callId, retry, new Input(group, event.apply(callId)));
     }
 
     /// Submits a request to this node's coordinator, and waits for it if it is loading.
@@ -104,30 +118,19 @@ public record GroupRouter(
     ///   rejection, or `NOT_COORDINATOR`
     CompletableFuture<GroupEffect> submit(
             String group, RequestContext caller, LongFunction<GroupEvent> event) {
-        return submit(group, caller.owner(), coordinator.nextCallId(), Retry.ALWAYS, event);
+        var owner = caller.owner();
+        long callId = coordinator.nextCallId();
+        return send(owner, callId, Retry.ALWAYS, new Input(group, event.apply(callId), owner));
     }
 
-    /// Submits a request that cannot enlarge the group.
-    ///
-    /// @param retry with `IF_NOT_APPLIED`, the request fails with `CHANGE_OUTCOME_UNKNOWN` if the
-    ///   coordinator changes after it has accepted the request
-    CompletableFuture<GroupEffect> submit(
-            String group, long callId, Retry retry, LongFunction<GroupEvent> event) {
-        return submit(group, ResourceOwner.UNKNOWN, callId, retry, event);
-    }
-
-    private CompletableFuture<GroupEffect> submit(
-            String group,
-            ResourceOwner owner,
-            long callId,
-            Retry retry,
-            LongFunction<GroupEvent> event) {
+    private CompletableFuture<GroupEffect> send(
+            ResourceOwner owner, long callId, Retry retry, Input input) {
+        var group = input.group();
         var result = new CompletableFuture<GroupEffect>();
         coordinator.submitWhenLoaded(
-                group,
                 owner,
                 callId,
-                event.apply(callId),
+                input,
                 new CoordinatorListener<>() {
                     @Override
                     public void onEffect(GroupEffect effect) {
@@ -163,8 +166,8 @@ public record GroupRouter(
     /// request and filter the result.
     ///
     /// @return completes on the coordinator thread; fails with `UNKNOWN_GROUP` or `NOT_COORDINATOR`
-    public CompletableFuture<GroupSnapshot> snapshot(String group) {
-        return submit(group, GroupEvent.DescribeGroup::new)
+    public CompletableFuture<GroupSnapshot> snapshot(String group, RequestContext caller) {
+        return submitUncharged(group, caller, GroupEvent.DescribeGroup::new)
                 .thenApply(effect -> ((GroupEffect.DescribeResponse) effect).group());
     }
 

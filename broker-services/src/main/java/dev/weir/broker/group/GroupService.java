@@ -113,7 +113,7 @@ public final class GroupService {
         Supplier<ApiException> loading =
                 () -> new ApiException(GroupApiErrors.coordinatorUnavailable(router.nodeId()));
         return router.coordinator()
-                .groups()
+                .groupsFor(caller.owner())
                 .thenApply(groups -> groups.orElseThrow(loading).stream())
                 .thenApply(
                         groups ->
@@ -159,7 +159,7 @@ public final class GroupService {
     /// Returns the current state of a group, without the topics that the caller may not describe.
     public CompletableFuture<VisibleGroup> describeLocal(String group, RequestContext caller) {
         return router.authorize(caller, Operation.DESCRIBE, group)
-                .thenCompose(_ -> router.snapshot(group))
+                .thenCompose(_ -> router.snapshot(group, caller))
                 .thenApply(
                         found ->
                                 VisibleGroup.of(
@@ -190,8 +190,9 @@ public final class GroupService {
         var request =
                 LeaderRequest.<Void>of(
                         () ->
-                                router.submit(
+                                router.submitUncharged(
                                                 group,
+                                                caller,
                                                 router.coordinator().nextCallId(),
                                                 retry,
                                                 GroupEvent.DeleteGroup::new)
@@ -214,7 +215,8 @@ public final class GroupService {
     /// Deletes a group of this node, which must have no members.
     public CompletableFuture<?> deleteLocal(String group, RequestContext caller) {
         return router.authorize(caller, Operation.DELETE, group)
-                .thenCompose(_ -> router.submit(group, GroupEvent.DeleteGroup::new));
+                .thenCompose(
+                        _ -> router.submitUncharged(group, caller, GroupEvent.DeleteGroup::new));
     }
 
     /// Opens the stream of a member whose assignment the coordinator pushes.
@@ -282,7 +284,10 @@ public final class GroupService {
                             new GroupEvent.Classic(new ClassicRequest.ConnectionClosed(callId));
                     registerOnDisconnect.accept(
                             () -> {
-                                var _ = router.submit(group, callId, Retry.ALWAYS, _ -> closed);
+                                // The same owner keeps this event behind the join.
+                                var _ =
+                                        router.submitUncharged(
+                                                group, caller, callId, Retry.ALWAYS, _ -> closed);
                             });
                     return request.apply(callId);
                 },

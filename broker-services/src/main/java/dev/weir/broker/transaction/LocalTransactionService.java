@@ -92,6 +92,7 @@ public final class LocalTransactionService {
                         _ ->
                                 submit(
                                         id,
+                                        caller,
                                         callId ->
                                                 new TransactionEvent.Init(
                                                         callId,
@@ -144,7 +145,8 @@ public final class LocalTransactionService {
                             var errors = new LinkedHashMap<RequestedPartition, ApiError>();
                             var resolved = resolve(partitions, caller, errors);
                             return errors.isEmpty()
-                                    ? add(id, identity, connection, resolved).thenApply(_ -> errors)
+                                    ? add(id, identity, connection, resolved, caller)
+                                            .thenApply(_ -> errors)
                                     : CompletableFuture.completedFuture(errors);
                         });
     }
@@ -186,16 +188,20 @@ public final class LocalTransactionService {
                             access.requireGroup(caller, Operation.READ, group);
                             return groupRoutes.target(group);
                         })
-                .thenCompose(target -> add(id, identity, connection, List.of(target.partition())));
+                .thenCompose(
+                        target ->
+                                add(id, identity, connection, List.of(target.partition()), caller));
     }
 
     private CompletableFuture<Void> add(
             String id,
             ProducerIdentity identity,
             long connection,
-            List<TopicIdPartition> participants) {
+            List<TopicIdPartition> participants,
+            RequestContext caller) {
         return submit(
                         id,
+                        caller,
                         callId ->
                                 new TransactionEvent.AddParticipants(
                                         callId, id, identity, connection, participants))
@@ -219,6 +225,7 @@ public final class LocalTransactionService {
                         _ ->
                                 submit(
                                         id,
+                                        caller,
                                         callId ->
                                                 new TransactionEvent.End(
                                                         callId,
@@ -243,6 +250,7 @@ public final class LocalTransactionService {
                         _ ->
                                 submit(
                                         id,
+                                        caller,
                                         callId ->
                                                 new TransactionEvent.Abort(
                                                         callId, id, Optional.of(identity), cause)))
@@ -259,7 +267,8 @@ public final class LocalTransactionService {
     /// Describes a transactional id.
     public CompletableFuture<TransactionDetails> describe(String id, RequestContext caller) {
         return authorize(id, Operation.DESCRIBE, caller)
-                .thenCompose(_ -> submit(id, callId -> new TransactionEvent.Describe(callId, id)))
+                .thenCompose(
+                        _ -> submit(id, caller, callId -> new TransactionEvent.Describe(callId, id)))
                 .thenApply(
                         result ->
                                 details(
@@ -281,6 +290,7 @@ public final class LocalTransactionService {
         }
         return submit(
                         TransactionalProducerIds.shardOf(producerId),
+                        caller,
                         callId -> new TransactionEvent.DescribeProducer(callId, producerId))
                 .thenApply(
                         result ->
@@ -304,6 +314,7 @@ public final class LocalTransactionService {
         long wallMs = System.currentTimeMillis();
         return coordinator
                 .readAll(
+                        caller.owner(),
                         shard ->
                                 shard.snapshotsAfter(
                                         filter.afterId(),
@@ -383,15 +394,15 @@ public final class LocalTransactionService {
     }
 
     private CompletableFuture<TransactionResult> submit(
-            String id, LongFunction<TransactionEvent> event) {
-        return submit(
-                CoordinatorTopic.partitionOf(id, TransactionalProducerIds.SHARD_COUNT), event);
+            String id, RequestContext caller, LongFunction<TransactionEvent> event) {
+        int shard = CoordinatorTopic.partitionOf(id, TransactionalProducerIds.SHARD_COUNT);
+        return submit(shard, caller, event);
     }
 
     private CompletableFuture<TransactionResult> submit(
-            int shard, LongFunction<TransactionEvent> event) {
+            int shard, RequestContext caller, LongFunction<TransactionEvent> event) {
         return coordinator
-                .submit(shard, event)
+                .submit(shard, caller.owner(), event)
                 .thenApply(
                         result ->
                                 result.orElseThrow(

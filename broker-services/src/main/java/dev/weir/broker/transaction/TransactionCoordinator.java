@@ -18,6 +18,7 @@ import dev.weir.broker.transaction.core.TransactionShard;
 import dev.weir.broker.transaction.core.TransactionStatistics;
 import dev.weir.broker.transaction.wire.TransactionRecordCodec;
 import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.TopicNameValidator;
@@ -37,11 +38,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Coordinates the transactional ids whose `__transaction_state` partition this node leads, on a
 /// [CoordinatorRuntime]. The runtime and its thread are created when the topic first exists.
@@ -64,8 +65,9 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
                             ConfigKeys.DURABILITY.name(),
                             ConfigKeys.FSYNC));
 
-    /// Bounds the calls that accumulate while a shard cannot commit.
-    static final int MAX_CALLS_PER_SHARD = 2_000;
+    /// Bounds the calls that accumulate while a shard cannot commit. Their owners share the limit,
+    /// and one client can have at least 2,000.
+    static final int MAX_CALLS_PER_SHARD = 2_700;
 
     /// The backlog of the coordinator thread above which messages are dropped.
     private static final int MAX_QUEUED_TASKS = 20_000;
@@ -96,8 +98,13 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
     private final TransactionSettings settings;
     private final Consumer<List<TransactionMessage.ToParticipant>> sender;
     private final TransactionMonitor monitor;
-    private final AtomicIntegerArray callCounts =
-            new AtomicIntegerArray(TransactionalProducerIds.SHARD_COUNT);
+    
+    /// The open calls of each shard. Each element is guarded by itself.
+    private final List<FairShare> openCalls =
+            Stream.generate(() -> new FairShare(MAX_CALLS_PER_SHARD))
+                    .limit(TransactionalProducerIds.SHARD_COUNT)
+                    .toList();
+
     private volatile @Nullable Running running;
 
     /// The latest sample of each shard that this node coordinates.
@@ -240,20 +247,24 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
     /// @param event creates the event from the call id
     /// @return empty if this node is not, or is no longer, the shard's coordinator
     CompletableFuture<Optional<TransactionResult>> submit(
-            int shard, LongFunction<TransactionEvent> event) {
+            int shard, ResourceOwner owner, LongFunction<TransactionEvent> event) {
         var current = runningAt(image.get());
         if (current == null) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         long callId = current.runtime.nextCallId();
         var request = event.apply(callId);
-        var call = new Call(shard);
-        if (callCounts.incrementAndGet(shard) > MAX_CALLS_PER_SHARD) {
-            call.complete(Optional.of(new TransactionResult.Overloaded("waiting requests")));
-        } else {
-            current.runtime.submitWhenLoaded(
-                    topic -> new TopicIdPartition(topic.topicId(), shard), callId, request, call);
+        var call = new Call(openCalls.get(shard), owner);
+        if (!call.tryOpen()) {
+            return CompletableFuture.completedFuture(
+                    Optional.of(new TransactionResult.Overloaded("waiting requests")));
         }
+        current.runtime.submitWhenLoaded(
+                owner,
+                topic -> new TopicIdPartition(topic.topicId(), shard),
+                callId,
+                request,
+                call);
         return call.result;
     }
 
@@ -271,11 +282,12 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
     }
 
     /// Runs a query on each shard of this node; see [CoordinatorRuntime#readAll].
-    <T> CompletableFuture<Optional<List<T>>> readAll(Function<TransactionShard, List<T>> query) {
+    <T> CompletableFuture<Optional<List<T>>> readAll(
+            ResourceOwner owner, Function<TransactionShard, List<T>> query) {
         var current = runningAt(image.get());
         return current == null
                 ? CompletableFuture.completedFuture(Optional.of(List.of()))
-                : current.runtime.readAll(query);
+                : current.runtime.readAll(owner, query);
     }
 
     /// Stops coordinating. Open calls are notified that this node is no longer the coordinator.
@@ -289,15 +301,27 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
         }
     }
 
-    /// A request that counts against its shard's limit until it completes.
-    private final class Call implements CoordinatorListener<TransactionEffect> {
+    /// A request that counts against its owner's share of a shard until it completes.
+    private static final class Call implements CoordinatorListener<TransactionEffect> {
 
-        private final int shard;
+        private final FairShare share;
+        private final ResourceOwner owner;
         private final CompletableFuture<Optional<TransactionResult>> result =
                 new CompletableFuture<>();
 
-        Call(int shard) {
-            this.shard = shard;
+        Call(FairShare share, ResourceOwner owner) {
+            this.share = share;
+            this.owner = owner;
+        }
+
+        boolean tryOpen() {
+            synchronized (share) {
+                if (!share.admits(owner, 1)) {
+                    return false;
+                }
+                share.add(owner, 1);
+                return true;
+            }
         }
 
         @Override
@@ -311,7 +335,12 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
         }
 
         void complete(Optional<TransactionResult> value) {
-            callCounts.decrementAndGet(shard);
+            if (result.isDone()) {
+                return;
+            }
+            synchronized (share) {
+                share.add(owner, -1);
+            }
             result.complete(value);
         }
     }

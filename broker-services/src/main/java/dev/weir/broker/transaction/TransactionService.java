@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -191,13 +192,22 @@ public final class TransactionService {
 
     /// Describes a transactional id, without the topics that the caller may not describe.
     public CompletableFuture<TransactionDetails> describe(String id, RequestContext caller) {
-        return call(
-                id,
-                Operation.DESCRIBE,
-                caller,
-                LeaderRequest.of(
-                        () -> local.describe(id, caller),
-                        (nodeId, context) -> remote.describe(nodeId, context, id)));
+        return describer(caller).apply(id);
+    }
+
+    /// Returns [#describe] for all ids of one request.
+    public Function<String, CompletableFuture<TransactionDetails>> describer(
+            RequestContext caller) {
+        var targets = routes.targetsOfExisting(TransactionErrors::unknown);
+        return id -> {
+            var request =
+                    LeaderRequest.of(
+                            () -> local.describe(id, caller),
+                            (nodeId, context) -> remote.describe(nodeId, context, id));
+            return local.authorize(id, Operation.DESCRIBE, caller)
+                    .thenCompose(
+                            _ -> routes.call(caller, targets.apply(id), Retry.ALWAYS, request));
+        };
     }
 
     /// Describes the transactional id that has a producer id. One that the caller may not describe

@@ -3,6 +3,7 @@ package dev.weir.broker.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataRecord;
@@ -177,6 +178,21 @@ class CoordinatorRuntimeTest {
         assertThat(first.received).isEmpty();
         environment.runFor(WaitingCalls.MAX_WAIT_MS + 100);
         assertThat(first.isAccepted).isFalse();
+    }
+
+    @Test
+    void oneUserCannotTakeAllPlacesOfWaitingCalls() {
+        environment.isHighWatermarkReady = false;
+        createTopic();
+        var heavy = ResourceOwner.user("heavy");
+        for (int i = 0; i < WaitingCalls.MAX_CALLS; i++) {
+            addWhenLoaded(1, heavy);
+        }
+
+        assertThat(addWhenLoaded(1, heavy).isAccepted).isFalse();
+        assertThat(addWhenLoaded(1, ResourceOwner.user("anna")).isAccepted).isTrue();
+        environment.runFor(WaitingCalls.MAX_WAIT_MS + 100);
+        assertThat(addWhenLoaded(1, heavy).isAccepted).isTrue();
     }
 
     @Test
@@ -432,9 +448,14 @@ class CoordinatorRuntimeTest {
     }
 
     private Client addWhenLoaded(long amount) {
+        return addWhenLoaded(amount, ResourceOwner.SYSTEM);
+    }
+
+    private Client addWhenLoaded(long amount, ResourceOwner owner) {
         var client = new Client();
         long callId = runtime.nextCallId();
         runtime.submitWhenLoaded(
+                owner,
                 topic -> CoordinatorTopic.partitionOf("key", topic),
                 callId,
                 new CounterShard.Add(callId, amount, false),

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction;
 
+import static dev.weir.common.ResourceOwner.SYSTEM;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.coordinator.NodeCoordinatorEnvironment;
@@ -54,9 +56,9 @@ class TransactionCoordinatorTest {
                                 new TransactionMonitor(metrics, problems))) {
             coordinator.onSnapshot(ClusterImage.EMPTY);
 
-            assertThat(coordinator.submit(0, callId -> new TransactionEvent.Describe(callId, "id")))
+            assertThat(coordinator.submit(0, SYSTEM, callId -> new TransactionEvent.Describe(callId, "id")))
                     .isCompletedWithValue(Optional.empty());
-            assertThat(coordinator.readAll(TransactionShard::snapshots))
+            assertThat(coordinator.readAll(SYSTEM, TransactionShard::snapshots))
                     .isCompletedWithValue(Optional.of(List.of()));
         }
     }
@@ -89,19 +91,27 @@ class TransactionCoordinatorTest {
                                 _ -> {},
                                 new TransactionMonitor(metrics, problems))) {
             var waiting =
-                    Stream.generate(() -> coordinator.submit(0, request))
+                    Stream.generate(() -> coordinator.submit(0, SYSTEM, request))
                             .limit(TransactionCoordinator.MAX_CALLS_PER_SHARD)
                             .toList();
 
-            assertThat(coordinator.submit(0, request))
+            assertThat(coordinator.submit(0, SYSTEM, request))
                     .isCompletedWithValue(
                             Optional.of(new TransactionResult.Overloaded("waiting requests")));
-            assertThat(coordinator.submit(1, request)).isNotDone();
+            assertThat(coordinator.submit(1, SYSTEM, request)).isNotDone();
+            var heavy = ResourceOwner.user("heavy");
+            var flood =
+                    Stream.generate(() -> coordinator.submit(2, heavy, request))
+                            .limit(TransactionCoordinator.MAX_CALLS_PER_SHARD)
+                            .toList();
+            assertThat(flood.get(1_999)).isNotDone();
+            assertThat(flood.getLast()).as("above the user's share").isDone();
+            assertThat(coordinator.submit(2, ResourceOwner.user("anna"), request)).isNotDone();
             assertThat(waiting).noneMatch(CompletableFuture::isDone);
 
             resumed.complete(null);
             waiting.forEach(CompletableFuture::join);
-            assertThat(coordinator.submit(0, request).join()).as("not the coordinator").isEmpty();
+            assertThat(coordinator.submit(0, SYSTEM, request).join()).as("not the coordinator").isEmpty();
         } finally {
             resumed.complete(null);
         }

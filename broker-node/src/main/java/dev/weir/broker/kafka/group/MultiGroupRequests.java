@@ -8,6 +8,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -19,26 +20,29 @@ final class MultiGroupRequests {
 
     private MultiGroupRequests() {}
 
-    /// Runs `operation` for each element and responds with the results in request order. See
-    /// [AsyncResultCollector#collect] for results that exceed the memory limit.
+    /// Runs `operation` once for each distinct name, because it may read a whole group, and
+    /// responds with the results in request order. See [AsyncResultCollector#collect] for results
+    /// that exceed the memory limit.
     ///
     /// @param onError builds the result for an element that failed
     /// @param response builds the response from all results
-    static <Q, A> void respond(
+    static <A> void respond(
             KafkaCall call,
-            Collection<Q> requests,
-            Function<Q, CompletableFuture<A>> operation,
-            BiFunction<Q, Errors, A> onError,
+            Collection<String> names,
+            Function<String, CompletableFuture<A>> operation,
+            BiFunction<String, Errors, A> onError,
             Function<List<A>, ApiMessage> response) {
-        Function<Q, CompletableFuture<A>> resultOf =
+        Function<String, CompletableFuture<A>> resultOf =
                 each ->
                         operation
                                 .apply(each)
                                 .exceptionally(
                                         failure ->
                                                 onError.apply(each, GroupErrorMapper.of(failure)));
+        var started = new HashMap<String, CompletableFuture<A>>();
         var _ =
-                AsyncResultCollector.collectInBatches(call, requests, resultOf)
+                AsyncResultCollector.<String, A>collectInBatches(
+                                call, names, name -> started.computeIfAbsent(name, resultOf))
                         .thenAccept(results -> call.respond(response.apply(results)));
     }
 }

@@ -2,11 +2,14 @@
 package dev.weir.broker.kafka.group;
 
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.group.GroupOffsetService.GroupOffsets;
+import dev.weir.broker.group.GroupOffsetService.MemberEpochs;
 import dev.weir.broker.group.GroupOffsetService.TopicOffsets;
 import dev.weir.broker.group.GroupOffsetService.TopicPartitions;
 import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupError;
+import dev.weir.broker.kafka.AsyncResultCollector;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaErrors;
@@ -26,7 +29,13 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -40,42 +49,85 @@ record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<Offset
     private static final int FIRST_WITH_BATCHING = 8;
     private static final int FIRST_WITH_IDS = 10;
 
+    /// An entry of the request, and the result of checking its member.
+    private record Entry(OffsetFetchRequestGroup requested, Errors memberError) {}
+
+    /// Builds the results of one group's entries.
+    private interface Responder {
+        OffsetFetchResponseGroup respond(OffsetFetchRequestGroup requested);
+    }
+
     @Override
     public void handle(OffsetFetchRequestData request, KafkaCall call) {
         boolean isSingle = call.version() < FIRST_WITH_BATCHING;
         var requested = isSingle ? List.of(group(request)) : request.groups();
-        MultiGroupRequests.respond(
-                call,
-                requested,
-                group ->
-                        checkMember(group, call)
-                                .thenCompose(
-                                        error ->
-                                                fetch(group, error, request.requireStable(), call)),
-                OffsetFetchHandler::errorResult,
-                isSingle
-                        ? found ->
-                                singleResponse(
-                                        found.getFirst(), requested.getFirst(), call.version())
-                        : new OffsetFetchResponseData()::setGroups);
+        // Reading a group takes time in proportion to its size, so each is read only once.
+        var byGroup = new LinkedHashMap<String, List<OffsetFetchRequestGroup>>();
+        for (var entry : requested) {
+            byGroup.computeIfAbsent(entry.groupId(), _ -> new ArrayList<>(1)).add(entry);
+        }
+        var _ =
+                AsyncResultCollector.<String, List<OffsetFetchResponseGroup>>collectInBatches(
+                                call,
+                                byGroup.keySet(),
+                                name ->
+                                        fetch(
+                                                Objects.requireNonNull(byGroup.get(name)),
+                                                request.requireStable(),
+                                                call))
+                        .thenApply(results -> inRequestOrder(requested, results))
+                        .thenApply(
+                                found ->
+                                        isSingle
+                                                ? singleResponse(
+                                                        found.getFirst(),
+                                                        requested.getFirst(),
+                                                        call.version())
+                                                : new OffsetFetchResponseData().setGroups(found))
+                        .thenAccept(call::respond);
+    }
+
+    private static List<OffsetFetchResponseGroup> inRequestOrder(
+            List<OffsetFetchRequestGroup> requested, List<List<OffsetFetchResponseGroup>> results) {
+        var byGroup = new HashMap<String, Iterator<OffsetFetchResponseGroup>>();
+        results.forEach(each -> byGroup.put(each.getFirst().groupId(), each.iterator()));
+        return requested.stream()
+                .map(entry -> Objects.requireNonNull(byGroup.get(entry.groupId())).next())
+                .toList();
+    }
+
+    /// Returns the results of the entries that name one group, in their order.
+    private CompletableFuture<List<OffsetFetchResponseGroup>> fetch(
+            List<OffsetFetchRequestGroup> entries, boolean requiresStable, KafkaCall call) {
+        return checkMembers(entries, call)
+                .thenCompose(checked -> read(checked, requiresStable, call));
     }
 
     /// Validates the member id and epoch that a consumer-protocol member sends, which must be
     /// current (KIP-848).
-    private CompletableFuture<Errors> checkMember(
-            OffsetFetchRequestGroup requested, KafkaCall call) {
-        if (requested.memberId() == null && requested.memberEpoch() < 0) {
-            return CompletableFuture.completedFuture(Errors.NONE);
-        }
+    private CompletableFuture<List<Entry>> checkMembers(
+            List<OffsetFetchRequestGroup> entries, KafkaCall call) {
+        MemberEpochs acceptAll = (_, _) -> Optional.empty();
         // If the group cannot be described, the offset fetch that follows reports any error.
-        return groups.offsets()
-                .checkMember(
-                        requested.groupId(),
-                        requested.memberId(),
-                        requested.memberEpoch(),
-                        call.caller())
-                .thenApply(error -> error.map(OffsetFetchHandler::memberCode).orElse(Errors.NONE))
-                .exceptionally(_ -> Errors.NONE);
+        var epochs =
+                entries.stream().noneMatch(OffsetFetchHandler::namesMember)
+                        ? CompletableFuture.completedFuture(acceptAll)
+                        : groups.offsets()
+                                .memberEpochs(entries.getFirst().groupId(), call.caller())
+                                .exceptionally(_ -> acceptAll);
+        return epochs.thenApply(found -> entries.stream().map(each -> check(each, found)).toList());
+    }
+
+    private static boolean namesMember(OffsetFetchRequestGroup entry) {
+        return entry.memberId() != null || entry.memberEpoch() >= 0;
+    }
+
+    private static Entry check(OffsetFetchRequestGroup entry, MemberEpochs epochs) {
+        var error =
+                namesMember(entry)
+                        ? epochs.check(entry.memberId(), entry.memberEpoch())
+                        : Optional.<GroupError>empty();
+        return new Entry(entry, error.map(OffsetFetchHandler::memberCode).orElse(Errors.NONE));
     }
 
     private static Errors memberCode(GroupError error) {
@@ -84,20 +136,57 @@ record OffsetFetchHandler(GroupService groups) implements KafkaApiHandler<Offset
                 : Errors.UNKNOWN_MEMBER_ID;
     }
 
-    private CompletableFuture<OffsetFetchResponseGroup> fetch(
-            OffsetFetchRequestGroup requested,
-            Errors memberError,
-            boolean requiresStable,
-            KafkaCall call) {
-        if (memberError != Errors.NONE) {
-            return CompletableFuture.completedFuture(errorResult(requested, memberError));
+    private CompletableFuture<List<OffsetFetchResponseGroup>> read(
+            List<Entry> entries, boolean requiresStable, KafkaCall call) {
+        var accepted =
+                entries.stream()
+                        .filter(entry -> entry.memberError() == Errors.NONE)
+                        .map(Entry::requested)
+                        .toList();
+        if (accepted.isEmpty()) {
+            return collect(entries, requested -> errorResult(requested, Errors.NONE), call);
         }
-        boolean isById = call.version() >= FIRST_WITH_IDS;
-        var topics = requested.topics();
-        var keys = topics == null ? null : topics.stream().map(each -> key(each, isById)).toList();
+        var topics =
+                accepted.stream().anyMatch(each -> each.topics() == null)
+                        ? null
+                        : accepted.stream().flatMap(each -> keys(each, call).stream()).toList();
         return groups.offsets()
-                .fetch(requested.groupId(), keys, requiresStable, call.caller())
-                .thenApply(results -> response(requested, results));
+                .fetch(accepted.getFirst().groupId(), topics, requiresStable, call.caller())
+                .thenApply(offsets -> responder(offsets, call))
+                .exceptionally(OffsetFetchHandler::errorResponder)
+                .thenCompose(responder -> collect(entries, responder, call));
+    }
+
+    private static CompletableFuture<List<OffsetFetchResponseGroup>> collect(
+            List<Entry> entries, Responder responder, KafkaCall call) {
+        return AsyncResultCollector.<Entry, OffsetFetchResponseGroup>collect(
+                call,
+                entries,
+                entry ->
+                        CompletableFuture.completedFuture(
+                                entry.memberError() == Errors.NONE
+                                        ? responder.respond(entry.requested())
+                                        : errorResult(entry.requested(), entry.memberError())));
+    }
+
+    /// The entries that ask for all topics share one result.
+    private static Responder responder(GroupOffsets offsets, KafkaCall call) {
+        var allTopics = new HashMap<String, OffsetFetchResponseGroup>();
+        return requested ->
+                requested.topics() == null
+                        ? allTopics.computeIfAbsent(
+                                requested.groupId(), _ -> response(requested, offsets.select(null)))
+                        : response(requested, offsets.select(keys(requested, call)));
+    }
+
+    private static Responder errorResponder(Throwable failure) {
+        var error = GroupErrorMapper.of(failure);
+        return requested -> errorResult(requested, error);
+    }
+
+    private static List<TopicPartitions> keys(OffsetFetchRequestGroup requested, KafkaCall call) {
+        boolean isById = call.version() >= FIRST_WITH_IDS;
+        return requested.topics().stream().map(each -> key(each, isById)).toList();
     }
 
     private static TopicPartitions key(OffsetFetchRequestTopics topic, boolean isById) {

@@ -21,17 +21,19 @@ record DescribeTransactionsHandler(TransactionService transactions)
 
     @Override
     public void handle(DescribeTransactionsRequestData request, KafkaCall call) {
+        var describer = transactions.describer(call.caller());
         var _ =
                 AsyncResultCollector.<String, TransactionState>collectInBatches(
-                                call, request.transactionalIds(), id -> describe(id, call))
+                                call,
+                                request.transactionalIds(),
+                                id -> result(id, describer.apply(id)))
                         .thenApply(new DescribeTransactionsResponseData()::setTransactionStates)
                         .thenAccept(call::respond);
     }
 
-    private CompletableFuture<TransactionState> describe(String id, KafkaCall call) {
-        return transactions
-                .describe(id, call.caller())
-                .thenApply(DescribeTransactionsHandler::state)
+    private static CompletableFuture<TransactionState> result(
+            String id, CompletableFuture<TransactionDetails> details) {
+        return details.thenApply(DescribeTransactionsHandler::state)
                 .exceptionally(
                         failure ->
                                 new TransactionState()

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.coordinator;
+
+import dev.weir.common.ResourceOwner;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.Queue;
+import java.util.SequencedMap;
+
+/// A queue that serves the owners of its tasks in turn, and the tasks of each owner in order. The
+/// client ids of an address share that address's turns.
+///
+/// Not thread-safe.
+final class FairTaskQueue {
+
+    /// The tasks by user or address, and then by client id. The first entries have the next turn.
+    private final SequencedMap<ResourceOwner, SequencedMap<ResourceOwner, Queue<Runnable>>> tasks =
+            new LinkedHashMap<>();
+
+    void add(ResourceOwner owner, Runnable task) {
+        tasks.computeIfAbsent(owner.withoutClientId(), _ -> new LinkedHashMap<>())
+                .computeIfAbsent(owner, _ -> new ArrayDeque<>())
+                .add(task);
+    }
+
+    boolean isEmpty() {
+        return tasks.isEmpty();
+    }
+
+    /// Removes the task that has the next turn, or returns null if there is none.
+    @Nullable Runnable poll() {
+        var owner = tasks.pollFirstEntry();
+        if (owner == null) {
+            return null;
+        }
+        var clients = owner.getValue();
+        var client = clients.pollFirstEntry();
+        var task = client.getValue().remove();
+        if (!client.getValue().isEmpty()) {
+            clients.putLast(client.getKey(), client.getValue());
+        }
+        if (!clients.isEmpty()) {
+            tasks.putLast(owner.getKey(), clients);
+        }
+        return task;
+    }
+}
