@@ -28,6 +28,11 @@ public record MetadataChangeAuthor(String principal, String host, String protoco
         this(principal, host, protocol, Kind.UNKNOWN);
     }
 
+    /// Returns whether the author is known to be a user with credentials, and not a super user.
+    public boolean isAuthenticatedUser() {
+        return kind == Kind.USER && !principal.equals("anonymous");
+    }
+
     /// The kinds of principal.
     @StableConstants
     public enum Kind {

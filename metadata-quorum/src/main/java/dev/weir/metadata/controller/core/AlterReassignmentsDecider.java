@@ -9,6 +9,7 @@ import dev.weir.metadata.record.ReplicasChanged;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /// Handles [AlterReassignments]: stores the target replicas, which [ReassignmentScheduler] then
 /// works towards.
@@ -19,7 +20,9 @@ final class AlterReassignmentsDecider {
 
     private AlterReassignmentsDecider() {}
 
-    static ControllerDecision decide(AlterReassignments command, DecisionContext context) {
+    /// @param isByUser whether the author is an ordinary user, to whom the owners' shares apply
+    static ControllerDecision decide(
+            AlterReassignments command, boolean isByUser, DecisionContext context) {
         var image = context.image();
         if (command.targets().size() > AlterReassignments.MAX_PARTITIONS) {
             return ControllerDecision.reject(
@@ -50,12 +53,25 @@ final class AlterReassignmentsDecider {
         }
         int limit = context.settings().maxReplicasPerBroker();
         int before = maxReplicasPerBroker(image);
-        if (maxReplicasPerBroker(image.with(records)) > Math.max(limit, before)) {
+        var after = image.with(records);
+        if (maxReplicasPerBroker(after) > Math.max(limit, before)) {
             return ControllerDecision.reject(
                     Code.LIMIT_EXCEEDED,
                     "the reassignment would put more than "
                             + limit
                             + " replicas on one node; choose other nodes");
+        }
+        if (isByUser) {
+            // A cancel only returns to an earlier placement, and must always be possible.
+            var started =
+                    command.targets().entrySet().stream()
+                            .filter(entry -> !entry.getValue().isEmpty())
+                            .map(Map.Entry::getKey)
+                            .toList();
+            var aboveShare = ReplicaShareValidator.validateReassignment(started, after, context);
+            if (aboveShare.isPresent()) {
+                return aboveShare.get();
+            }
         }
         return ControllerDecision.accept(
                 command.validateOnly() ? List.of() : records, new CommandResult.Done());

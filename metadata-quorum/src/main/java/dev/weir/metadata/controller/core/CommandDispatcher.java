@@ -9,6 +9,8 @@ final class CommandDispatcher {
 
     static ControllerDecision decide(ControllerCommand command, DecisionContext context) {
         return switch (command) {
+            case ControllerCommand.Attributed(ControllerCommand.AlterReassignments alter, var by) ->
+                    AlterReassignmentsDecider.decide(alter, by.isAuthenticatedUser(), context);
             case ControllerCommand.Attributed(var inner, _) -> decide(inner, context);
             case ControllerCommand.CreateTopic create -> CreateTopicDecider.decide(create, context);
             case ControllerCommand.DeleteTopic delete -> DeleteTopicDecider.decide(delete, context);
@@ -43,7 +45,7 @@ final class CommandDispatcher {
             case ControllerCommand.ReportFailedDirectory report ->
                     DirectoryFailureDecider.decide(report, context);
             case ControllerCommand.AlterReassignments alter ->
-                    AlterReassignmentsDecider.decide(alter, context);
+                    AlterReassignmentsDecider.decide(alter, false, context);
             case ControllerCommand.ChangeMembership change ->
                     MembershipDecider.decide(change, context);
             case ControllerCommand.FinalizeUpgrade upgrade ->

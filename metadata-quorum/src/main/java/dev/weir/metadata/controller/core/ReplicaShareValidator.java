@@ -3,15 +3,19 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionState;
 
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Rejects new partitions that would give one user more than its [FairShare] of a broker's
-/// replicas. The share applies to each broker, because a client can choose the brokers, and one
-/// full broker prevents all new partitions.
+/// Rejects new partitions and reassignments that would give one user more than its [FairShare] of a
+/// broker's replicas. The share applies to each broker, because a client can choose the brokers,
+/// and one full broker prevents all new partitions.
 ///
 /// Only users are limited. Super users, nodes and the clients of a cluster without authentication
 /// may create replicas up to the limit.
@@ -45,6 +49,50 @@ final class ReplicaShareValidator {
             }
         }
         return Optional.empty();
+    }
+
+    /// Returns a rejection if a reassignment gives the topics of a user more than their share of a
+    /// broker. The topics of super users may fill a broker, so they may also move to one.
+    ///
+    /// @param partitions the reassigned partitions
+    /// @param after the metadata with their new targets
+    static Optional<ControllerDecision> validateReassignment(
+            Collection<TopicIdPartition> partitions, ClusterImage after, DecisionContext context) {
+        var growthByNode = new TreeMap<Integer, Map<ResourceOwner, Integer>>();
+        for (var id : partitions) {
+            var owner = after.topics().topic(id.topicId()).orElseThrow().owner();
+            if (owner.kind() == ResourceOwner.Kind.USER) {
+                count(after, id, owner, 1, growthByNode);
+                count(context.image(), id, owner, -1, growthByNode);
+            }
+        }
+        for (var node : growthByNode.entrySet()) {
+            var share = new FairShare(context.settings().maxReplicasPerBroker());
+            for (var topic : after.topics().all()) {
+                share.add(limited(topic.owner()), topic.replicaCountOn(node.getKey()));
+            }
+            for (var entry : node.getValue().entrySet()) {
+                var owner = entry.getKey();
+                int growth = entry.getValue();
+                share.add(owner, -growth);
+                if (!share.admits(owner, growth)) {
+                    return Optional.of(reject(node.getKey(), growth, share, owner));
+                }
+                share.add(owner, growth);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static void count(
+            ClusterImage image,
+            TopicIdPartition id,
+            ResourceOwner owner,
+            int change,
+            Map<Integer, Map<ResourceOwner, Integer>> byNode) {
+        for (int node : image.topics().partition(id).orElseThrow().finalReplicas()) {
+            byNode.computeIfAbsent(node, _ -> new TreeMap<>()).merge(owner, change, Integer::sum);
+        }
     }
 
     /// Treats all topics that no user has created as those of one ordinary owner.

@@ -133,7 +133,9 @@ class ExplicitAssignmentTest {
         var targets = new TreeMap<>(Map.of(new TopicIdPartition(ID, 0), List.of(3, 4)));
         apply(
                 AlterReassignmentsDecider.decide(
-                        new ControllerCommand.AlterReassignments(targets, false), allLive(image)));
+                        new ControllerCommand.AlterReassignments(targets, false),
+                        false,
+                        allLive(image)));
 
         assertThat(apply(grow(2, List.of(List.of(1, 3)))).getLast().replicationFactor())
                 .isEqualTo(2);

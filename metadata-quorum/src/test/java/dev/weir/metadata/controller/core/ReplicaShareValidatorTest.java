@@ -6,15 +6,19 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.allLive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.ResourceOwner;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.MetadataChangeAuthor;
+import dev.weir.metadata.record.MetadataChangeAuthor.Kind;
 
 import org.junit.jupiter.api.Test;
 
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
@@ -70,6 +74,33 @@ class ReplicaShareValidatorTest {
 
         assertThat(enlarge(HEAVY, "orders", 1)).isPresent();
         assertThat(create(ANNA, "anna", 100, 1)).isEmpty();
+    }
+
+    @Test
+    void operatorCannotReassignReplicasBeyondTheShareOfTheirOwner() {
+        for (int i = 0; i < 4; i++) {
+            assertThat(create(HEAVY, "heavy-" + i, 2_000, 1)).isEmpty();
+        }
+        assertThat(create(HEAVY, "more", 2, 2)).isEmpty();
+        assertThat(create(ANNA, "anna", 1, 2)).isEmpty();
+
+        assertThat(reassign(Kind.USER, "more", 0, List.of(1)).orElseThrow().message())
+                .contains("node 1", "user \"heavy\"");
+        assertThat(reassign(Kind.USER, "more", 0, List.of(2, 1))).isPresent();
+        assertThat(reassign(Kind.USER, "more", 0, List.of(3))).isEmpty();
+        assertThat(reassign(Kind.USER, "anna", 0, List.of(1))).isEmpty();
+        assertThat(reassign(Kind.SUPER_USER, "more", 1, List.of(1))).isEmpty();
+        assertThat(reassign(Kind.USER, "heavy-0", 0, List.of(1, 3))).isEmpty();
+    }
+
+    private Optional<CommandRejection> reassign(
+            Kind author, String topic, int partition, List<Integer> target) {
+        var id = new TopicIdPartition(image.topics().topic(topic).orElseThrow().topicId(), partition);
+        return decide(
+                new ControllerCommand.Attributed(
+                        new ControllerCommand.AlterReassignments(
+                                new TreeMap<>(Map.of(id, target)), false),
+                        new MetadataChangeAuthor("ops", "", "grpc", author)));
     }
 
     @Test
