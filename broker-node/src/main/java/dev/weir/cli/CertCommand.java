@@ -151,7 +151,7 @@ final class CertCommand extends Subcommand.Group {
                         "the user name must have at most " + MAX_NAME_BYTES + " bytes");
             }
             // No ACL could name such a user.
-            var violation = SecurityValidator.userName(name);
+            var violation = SecurityValidator.newUserName(name);
             if (violation.isPresent()) {
                 throw new CommandFailedException(violation.get());
             }

@@ -9,9 +9,12 @@ import dev.weir.broker.TestCertificates;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.security.TestAcls;
+import dev.weir.testkit.Await;
 
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.junit.jupiter.api.AfterAll;
@@ -193,18 +196,82 @@ class DelegatedAdministrationTest {
         assertThat(as(app, "topic list").succeeded()).contains("payments");
 
         try (var kafka = Admin.create(KafkaTlsSettings.of(address(), adminProfile))) {
-            for (var name : List.of("CN=app", "node-7")) {
-                var acl = List.of(TestAcls.binding(name + " DENY READ TOPIC payments"));
-                assertThatThrownBy(() -> kafka.createAcls(acl).all().get())
-                        .hasCauseInstanceOf(InvalidRequestException.class);
+            var acl = List.of(TestAcls.binding("CN=app DENY READ TOPIC payments"));
+            assertThatThrownBy(() -> kafka.createAcls(acl).all().get())
+                    .hasCauseInstanceOf(InvalidRequestException.class);
 
-                var warned = as(adminProfile, "acl deny " + name + " --read payments");
-                assertThat(warned.succeeded()).contains(name);
-                assertThat(warned.err())
-                        .contains("may have no effect")
-                        .contains(name.equals("node-7") ? "reserved" : "to the user 'app'");
-                kafka.createAcls(acl).all().get();
+            var warned = as(adminProfile, "acl deny CN=app --read payments");
+            assertThat(warned.succeeded()).contains("CN=app");
+            assertThat(warned.err()).contains("may have no effect", "to the user 'app'");
+            kafka.createAcls(acl).all().get();
+        }
+    }
+
+    @Test
+    void existingUserWithTheNameOfANodeIsAnOrdinaryUser() throws Exception {
+        var existing = user("node-1");
+        try (var kafka = Admin.create(KafkaTlsSettings.of(address(), adminProfile))) {
+            var acl = TestAcls.binding("node-1 ALLOW CREATE TOPIC of-node-1");
+            kafka.createAcls(List.of(acl)).all().get();
+        }
+
+        assertThat(as(existing, "user whoami").succeeded()).isEqualTo("node-1\n");
+        assertRefused(existing, "not authorized", "topic delete payments");
+        var log =
+                CliRunResult.await(
+                        () -> as(adminProfile, "cluster audit login"),
+                        out -> out.contains("node-1 from"));
+        assertThat(log)
+                .containsPattern("admin from .*certificate \\(super user\\)")
+                .doesNotContainPattern("node-1 from .*super user");
+        admin("user block node-1");
+        assertRefused(existing, "blocked", "user whoami");
+    }
+
+    /// Earlier versions created the topic without this value.
+    @Test
+    void auditTopicDoesNotKeepInheritingMinInsyncReplicas() throws Exception {
+        admin("topic alter __weir_audit --remove-config min.insync.replicas");
+        assertRefused(user("anybody"), "not authorized", "topic delete an-event");
+
+        var topic = new ConfigResource(ConfigResource.Type.TOPIC, "__weir_audit");
+        try (var kafka = Admin.create(KafkaTlsSettings.of(address(), adminProfile))) {
+            Await.await("the topic's own value")
+                    .until(
+                            () ->
+                                    kafka.describeConfigs(List.of(topic))
+                                            .all()
+                                            .get()
+                                            .values()
+                                            .iterator()
+                                            .next()
+                                            .get("min.insync.replicas")
+                                            .source(),
+                            ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG::equals);
+        }
+    }
+
+    @Test
+    void userThatIsBlockedInABackupCanRestoreIt() {
+        var restorer = user("restorer");
+        var backup = directory.resolve("backup");
+        try (var source = TestCluster.singleNode(directory.resolve("source"))) {
+            var at = " --bootstrap " + source.address();
+            for (var line :
+                    List.of(
+                            "topic create restored",
+                            "user block restorer",
+                            "user block former",
+                            "backup create " + backup)) {
+                CliRunResult.of(line + at).succeeded();
             }
         }
+        admin("acl grant restorer --operation all --cluster --topic * --group *");
+
+        var restored = as(restorer, "backup restore " + backup);
+
+        restored.succeeded();
+        assertThat(restored.err()).contains("user 'restorer' is blocked in the backup");
+        assertThat(admin("user blocked")).contains("former").doesNotContain("restorer");
     }
 }

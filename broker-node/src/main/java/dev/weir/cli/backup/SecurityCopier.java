@@ -16,6 +16,7 @@ import dev.weir.client.ClientException;
 import dev.weir.client.SecurityAdmin;
 import dev.weir.metadata.security.Acl;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -116,9 +117,20 @@ final class SecurityCopier {
     }
 
     /// Blocks the users, sets the quotas and creates the missing ACLs, beginning with those that
-    /// deny. Idempotent. Returns the cluster's warnings about the ACLs.
+    /// deny. Idempotent. Returns the warnings for the operator.
     List<String> write(SecurityBackup backup) {
-        backup.blockedUsers().stream()
+        var warnings = new LinkedHashSet<String>();
+        var blocked = new ArrayList<>(backup.blockedUsers());
+        if (!blocked.isEmpty()) {
+            // The cluster refuses to block the caller, and a block never applies to a super user.
+            var caller = retrier.call("identify the user", admin::whoAmI);
+            if (!caller.getSuperUser() && blocked.remove(caller.getName())) {
+                warnings.add(
+                        "user '%s' is blocked in the backup, but was not blocked because it runs this restore; run 'weir user block' for it as another user"
+                                .formatted(caller.getName()));
+            }
+        }
+        blocked.stream()
                 .gather(Gatherers.windowFixed(ITEMS_PER_REQUEST))
                 .forEachOrdered(
                         names ->
@@ -132,7 +144,6 @@ final class SecurityCopier {
                         changes ->
                                 retrier.run(
                                         "restore the quotas", () -> admin.alterQuotas(changes)));
-        var warnings = new LinkedHashSet<String>();
         backup.acls().stream()
                 .map(SecurityCopier::binding)
                 .sorted(

@@ -13,9 +13,12 @@ import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.core.AclDelegation;
 import dev.weir.broker.security.core.AclEvaluator;
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.security.Acl;
 import dev.weir.metadata.security.AclFilter;
+import dev.weir.metadata.security.AclFilterIndex;
 import dev.weir.metadata.security.AclPatternType;
 
 import org.jspecify.annotations.Nullable;
@@ -30,8 +33,8 @@ final class AclAuthority {
     /// checks.
     private static final int MAX_DELEGATED_ITEMS = SecurityCommand.MAX_ACLS;
 
-    /// The number of ACLs in the cluster from which a delegated administrator can create no more,
-    /// so that the cluster's administrators still can.
+    /// The number of ACLs in the cluster that the delegated administrators share. The cluster's
+    /// administrators can create more.
     private static final int MAX_ACLS_FOR_DELEGATES = 50_000;
 
     private final AccessControl access;
@@ -84,13 +87,27 @@ final class AclAuthority {
             return;
         }
         requireChangeable(delegation, created);
-        if (acls.size() + created.size() > MAX_ACLS_FOR_DELEGATES) {
+        if (!fitsShare(created.size())) {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.INVALID_REQUEST,
-                            "creating more than %d ACLs in the cluster needs ALTER on the cluster; delete some first"
-                                    .formatted(MAX_ACLS_FOR_DELEGATES)));
+                            "the cluster has %d ACLs, and those of the caller's resources have reached their share of %d; delete some, or use ALTER on the cluster"
+                                    .formatted(acls.size(), MAX_ACLS_FOR_DELEGATES)));
         }
+    }
+
+    /// Returns whether the ACLs that the caller administers may grow, by [FairShare].
+    private boolean fitsShare(int added) {
+        // Counting is needed only if they would not fit even if all ACLs were the caller's.
+        return fitsShare(acls.size(), added)
+                || fitsShare(acls.stream().filter(this::shows).count(), added);
+    }
+
+    private boolean fitsShare(long administered, int added) {
+        var share = new FairShare(MAX_ACLS_FOR_DELEGATES);
+        share.add(caller.owner(), administered);
+        share.add(ResourceOwner.SYSTEM, acls.size() - administered);
+        return share.admits(caller.owner(), added);
     }
 
     /// Returns filters that select those matches of `filters` that the caller may see, and checks
@@ -101,11 +118,8 @@ final class AclAuthority {
             return filters;
         }
         requireFewItems(filters.size());
-        var matches =
-                acls.stream()
-                        .filter(acl -> filters.stream().anyMatch(filter -> filter.matches(acl)))
-                        .filter(this::shows)
-                        .toList();
+        var index = new AclFilterIndex(filters);
+        var matches = acls.stream().filter(index::matches).filter(this::shows).toList();
         requireChangeable(delegation, matches);
         return matches.stream().map(AclFilter::of).toList();
     }

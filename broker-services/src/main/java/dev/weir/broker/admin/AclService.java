@@ -10,6 +10,7 @@ import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.security.Acl;
 import dev.weir.metadata.security.AclFilter;
+import dev.weir.metadata.security.AclFilterIndex;
 import dev.weir.metadata.security.AclPermission;
 import dev.weir.metadata.security.SecurityValidator;
 
@@ -128,9 +129,7 @@ public final class AclService {
     private static Deletion byRequestedFilter(List<AclFilter> filters, Deletion done) {
         var deleted = done.deleted().stream().flatMap(List::stream).toList();
         return new Deletion(
-                filters.stream()
-                        .map(filter -> deleted.stream().filter(filter::matches).toList())
-                        .toList(),
+                new AclFilterIndex(filters).select(deleted),
                 new ItemOutcomes(FILTERS.validate(filters), done.outcomes().metadataOffset()));
     }
 
@@ -147,15 +146,12 @@ public final class AclService {
                     offset.thenCompose(_ -> deleteMatching(command, deleted, caller))
                             .thenApply(
                                     last -> {
-                                        indexes.forEach(
-                                                i ->
-                                                        matches.set(
-                                                                i,
-                                                                deleted.stream()
-                                                                        .filter(
-                                                                                filters.get(i)
-                                                                                        ::matches)
-                                                                        .toList()));
+                                        var selected =
+                                                new AclFilterIndex(command.filters())
+                                                        .select(deleted);
+                                        for (int i = 0; i < indexes.size(); i++) {
+                                            matches.set(indexes.get(i), selected.get(i));
+                                        }
                                         return last;
                                     });
         }
@@ -189,9 +185,6 @@ public final class AclService {
     /// certificate is its subject, so an ACL that was written for that would have no effect.
     private Optional<String> findUnusable(String principal) {
         var user = principal.substring(Acl.USER_PREFIX.length());
-        if (SecurityValidator.isNodeName(user)) {
-            return SecurityValidator.userName(user);
-        }
         return user.contains("=") && commands.image().security().credentialsOf(user).isEmpty()
                 ? certificates.findMismatch(user)
                 : Optional.empty();

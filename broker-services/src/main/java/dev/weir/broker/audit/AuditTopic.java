@@ -11,6 +11,7 @@ import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.CommandResult;
@@ -23,11 +24,13 @@ import dev.weir.replica.core.ProduceReceipt;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Appends audit entries to the internal topic [#NAME], which has one partition and is created on
 /// first use. Thread-safe; never blocks.
@@ -40,12 +43,16 @@ public final class AuditTopic {
 
     private static final long TIMEOUT_MS = 10_000;
 
-    /// Only a super user may change these. `min.insync.replicas` is a majority of up to three
-    /// replicas, whatever the cluster's default is.
+    private static final String MIN_INSYNC_REPLICAS = ConfigKeys.MIN_INSYNC_REPLICAS.name();
+
+    /// The majority of up to three replicas.
+    private static final String MAJORITY = "2";
+
+    /// Only a super user may change these.
     private static final Map<String, String> CONFIGS =
             Map.of(
                     ConfigKeys.CLEANUP_POLICY.name(), "delete",
-                    ConfigKeys.MIN_INSYNC_REPLICAS.name(), "2",
+                    MIN_INSYNC_REPLICAS, MAJORITY,
                     ConfigKeys.RETENTION_MS.name(), Long.toString(Duration.ofDays(30).toMillis()),
                     ConfigKeys.RETENTION_BYTES.name(), Long.toString(256L << 20),
                     ConfigKeys.SEGMENT_BYTES.name(), Long.toString(16L << 20),
@@ -54,6 +61,7 @@ public final class AuditTopic {
     private final RequestContext self;
     private final CommandSubmitter submitter;
     private final ProduceService produce;
+    private final AtomicBoolean isAltering = new AtomicBoolean();
 
     public AuditTopic(int nodeId, CommandSubmitter submitter, ProduceService produce) {
         this.self = RequestContext.ofNode(nodeId);
@@ -69,7 +77,12 @@ public final class AuditTopic {
 
     private CompletionStage<Void> create() {
         var image = submitter.metadata().image();
-        if (image.topics().topic(NAME).isPresent()) {
+        var existing = image.topics().topic(NAME);
+        if (existing.isPresent()) {
+            var scope = new ConfigScope.Topic(existing.get().topicId());
+            if (image.configs().explicitValue(scope, MIN_INSYNC_REPLICAS).isEmpty()) {
+                setMinInsyncReplicas(scope);
+            }
             return CompletableFuture.completedFuture(null);
         }
         var command =
@@ -82,6 +95,24 @@ public final class AuditTopic {
                         false,
                         true);
         return submitter.submitWithoutAuthor(command, CommandResult.class).thenAccept(_ -> {});
+    }
+
+    /// Keeps a topic that an earlier version has created from inheriting the cluster's value, which
+    /// users can change. The value is stored, so that nodes of all versions agree on it. Appends do
+    /// not wait for this, and the next one tries again if it fails.
+    private void setMinInsyncReplicas(ConfigScope scope) {
+        if (isAltering.compareAndSet(false, true)) {
+            var change = Map.of(MIN_INSYNC_REPLICAS, Optional.of(MAJORITY));
+            var command =
+                    new ControllerCommand.AlterConfigs(
+                            new ControllerCommand.ConfigTarget.OfScope(scope),
+                            new TreeMap<>(change),
+                            false);
+            var _ =
+                    submitter
+                            .submitWithoutAuthor(command, CommandResult.class)
+                            .whenComplete((_, _) -> isAltering.set(false));
+        }
     }
 
     private CompletionStage<Void> write(List<AuditEntry> entries) {

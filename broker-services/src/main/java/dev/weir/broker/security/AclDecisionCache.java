@@ -18,8 +18,8 @@ final class AclDecisionCache {
     /// Limits the cache to a few megabytes.
     private static final int MAX_ENTRIES = 16_384;
 
-    /// Of the decisions about longer resource names, only the latest is remembered. That suffices
-    /// for a request that names a topic once for many partitions.
+    /// The longest resource name that the map stores. For longer names, the cache keeps only the
+    /// last decision, which is enough for a request that checks one topic for many partitions.
     private static final int MAX_NAME_LENGTH = 255;
 
     private record Request(

@@ -36,11 +36,8 @@ public final class CertificateUserMapper {
     /// the name is reserved.
     public Optional<Principal> principalOf(X509Certificate certificate) {
         var identity = CertificateIdentity.of(certificate);
-        if (identity.isPresent() && !(identity.get() instanceof Principal.User)) {
+        if (rules == null || (identity.isPresent() && !(identity.get() instanceof Principal.User))) {
             return identity;
-        }
-        if (rules == null) {
-            return identity.filter(user -> !SecurityValidator.isNodeName(user.name()));
         }
         return map(rules, certificate.getSubjectX500Principal())
                 .filter(name -> SecurityValidator.userName(name).isEmpty())

@@ -46,8 +46,15 @@ class CertificateUserMapperTest {
         assertThat(WHOLE_NAME.principalOf(read(AUTHORITY.superUser(directory))))
                 .contains(new Principal.SuperUser("admin"));
         assertThat(BY_UNIT.principalOf(certificate("CN=anonymous"))).isEmpty();
-        assertThat(BY_UNIT.principalOf(certificate("CN=node-1"))).isEmpty();
-        assertThat(CertificateUserMapper.NONE.principalOf(certificate("CN=node-1"))).isEmpty();
+        }
+
+    @Test
+    void existingCertificateWithTheNameOfANodeIsAnOrdinaryUser() {
+        var certificate = certificate("CN=node-1");
+
+        assertThat(BY_UNIT.principalOf(certificate)).contains(new Principal.User("node-1"));
+        assertThat(CertificateUserMapper.NONE.principalOf(certificate))
+                .contains(new Principal.User("node-1"));
     }
 
     @Test

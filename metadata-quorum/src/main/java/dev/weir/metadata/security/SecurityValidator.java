@@ -30,10 +30,6 @@ public final class SecurityValidator {
                             + "' is reserved for clients without credentials, which have no"
                             + " permissions on a secure listener");
         }
-        if (isNodeName(name)) {
-            return Optional.of(
-                    "the user name '" + name + "' is reserved for a node; choose another name");
-        }
         if (name.equals(Acl.WILDCARD)) {
             return Optional.of("'*' is not a user name; in an ACL, User:* stands for all users");
         }
@@ -42,9 +38,13 @@ public final class SecurityValidator {
                 : Optional.of("the user name '" + name + "' begins or ends with white space");
     }
 
-    /// Returns whether logs and the history would show a node under this name.
-    public static boolean isNodeName(String name) {
-        return NODE_NAME.matcher(name).matches();
+    /// Checks the name for a first password or a new certificate. Logs show nodes as `node-N`, so
+    /// only users that already have such a name may keep it. It gives them no permission.
+    public static Optional<String> newUserName(String name) {
+        return NODE_NAME.matcher(name).matches()
+                ? Optional.of(
+                        "the user name '" + name + "' is reserved for a node; choose another name")
+                : userName(name);
     }
 
     /// Checks a change of verifiers, except against the user's current state.
@@ -194,11 +194,8 @@ public final class SecurityValidator {
                                                     + "' must have the form User:NAME, or be User:*"
                                                     + " for all users"));
         }
-        // A backup may have ACLs from before the names of nodes were reserved.
         var user = principal.substring(Acl.USER_PREFIX.length());
-        return principal.equals(Acl.ANY_USER) || isNodeName(user)
-                ? name("user name", user)
-                : userName(user);
+        return principal.equals(Acl.ANY_USER) ? Optional.empty() : userName(user);
     }
 
     private static Optional<String> quotaName(String noun, QuotaEntity.Part part) {

@@ -4,6 +4,7 @@ package dev.weir.broker.security.authn;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.security.AuditEvent;
 import dev.weir.broker.security.AuditLog;
+import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
 
@@ -26,7 +27,10 @@ record LoginRecorder(AuditLog audit, NodeMetrics metrics) {
                             login.principal().name(),
                             client.host(),
                             client.protocol(),
-                            mechanism,
+                            // A user may have the same name as a super user or a node.
+                            login.principal() instanceof Principal.User
+                                    ? mechanism
+                                    : mechanism + " (super user)",
                             ""));
         }
     }

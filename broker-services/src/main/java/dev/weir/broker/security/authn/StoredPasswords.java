@@ -5,7 +5,6 @@ import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
 import dev.weir.metadata.security.ScramVerifier;
-import dev.weir.metadata.security.SecurityValidator;
 
 import org.apache.kafka.common.security.scram.ScramCredential;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
@@ -114,8 +113,7 @@ final class StoredPasswords {
 
     private @Nullable ScramCredential find(String user, Mechanism mechanism) {
         return user.equalsIgnoreCase(Principal.ANONYMOUS.name())
-                        || SecurityValidator.isNodeName(user)
-                ? null
+                        ? null
                 : source.find(user, mechanism);
     }
 

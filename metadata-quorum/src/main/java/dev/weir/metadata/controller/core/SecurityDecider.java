@@ -10,6 +10,7 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.security.Acl;
 import dev.weir.metadata.security.AclFilter;
+import dev.weir.metadata.security.AclFilterIndex;
 import dev.weir.metadata.security.AclPermission;
 import dev.weir.metadata.security.QuotaChange;
 import dev.weir.metadata.security.ScramAlgorithm;
@@ -139,7 +140,8 @@ final class SecurityDecider {
             }
         }
         return current.isEmpty()
-                ? checkCapacity(security.credentials().size(), "users")
+                ? invalid(SecurityValidator.newUserName(change.user()))
+                        .or(() -> checkCapacity(security.credentials().size(), "users"))
                 : Optional.empty();
     }
 
@@ -183,13 +185,14 @@ final class SecurityDecider {
         if (filters.size() > SecurityCommand.MAX_ITEMS) {
             return tooManyItems(filters.size(), SecurityCommand.MAX_ITEMS);
         }
+        var index = new AclFilterIndex(filters);
         var matching =
                 Stream.of(AclPermission.ALLOW, AclPermission.DENY)
                         .flatMap(
                                 permission ->
                                         security.acls().stream()
                                                 .filter(acl -> acl.permission() == permission))
-                        .filter(acl -> filters.stream().anyMatch(filter -> filter.matches(acl)))
+                        .filter(index::matches)
                         .limit(SecurityCommand.MAX_ACLS + 1L)
                         .toList();
         boolean hasMore = matching.size() > SecurityCommand.MAX_ACLS;

@@ -114,6 +114,22 @@ class SecurityDeciderTest {
     }
 
     @Test
+    void onlyAnExistingUserMayHaveTheNameOfANode() {
+        var algorithm = ScramAlgorithm.values()[0];
+        var created = user("node-1", UserChange.Kind.CREATE, 1, algorithm);
+        var altered = user("node-1", UserChange.Kind.ALTER, 2, algorithm);
+        assertThat(outcome(created)).contains("reserved");
+        assertThat(outcome(altered)).contains("reserved");
+
+        var verifier = created.set().firstEntry().getValue();
+        image =
+                image.with(List.of(new SecurityRecord.CredentialSet("node-1", algorithm, verifier)));
+
+        assertThat(outcome(altered)).isEmpty();
+        assertThat(outcome(UserChange.deletion("node-1"))).isEmpty();
+    }
+
+    @Test
     void grantNeedsFeatureLevel6() {
         var grant =
                 new Acl(
