@@ -4,7 +4,6 @@ package dev.weir.cli;
 import dev.weir.client.SecurityAdmin;
 
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
 
 import java.util.List;
 
@@ -27,20 +26,12 @@ final class UserBlockCommands {
                 "  weir user block alice",
                 "  weir cluster connections --user alice     check that none remains"
             })
-    static final class Block extends AbstractSecurityCommand {
-        @Parameters(
-                paramLabel = "NAME",
-                converter = UserNameConverter.class,
-                description = "The user's name.")
-        private String name = "";
+    static final class Block extends AbstractUserCommand {
 
         @Override
         void run(SecurityAdmin security) {
             var warnings = security.blockUsers(List.of(name)).getWarningsList();
-            warn(warnings);
-            print(
-                    JsonBuilder.object().put("user", name).put("warnings", warnings),
-                    "blocked user " + name);
+            printChange(warnings, "blocked user " + name);
         }
     }
 
@@ -49,12 +40,7 @@ final class UserBlockCommands {
             name = "unblock",
             description = "Lets a blocked user log in again.",
             footer = {"", "Examples:", "  weir user unblock alice"})
-    static final class Unblock extends AbstractSecurityCommand {
-        @Parameters(
-                paramLabel = "NAME",
-                converter = UserNameConverter.class,
-                description = "The user's name.")
-        private String name = "";
+    static final class Unblock extends AbstractUserCommand {
 
         @Override
         void run(SecurityAdmin security) {

@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -59,22 +58,14 @@ final class UserCommand extends Subcommand.Group {
                 "  weir user create billing --password-file /run/secrets/billing",
                 "  pass show billing | weir user create billing"
             })
-    static final class Create extends AbstractSecurityCommand {
-        @Parameters(
-                paramLabel = "NAME",
-                converter = UserNameConverter.class,
-                description = "The user's name.")
-        private String name = "";
+    static final class Create extends AbstractUserCommand {
 
         @Mixin private PasswordOption password = new PasswordOption();
 
         @Override
         void run(SecurityAdmin security) {
             var warnings = security.createUser(name, password.read(name)).getWarningsList();
-            warn(warnings);
-            print(
-                    JsonBuilder.object().put("user", name).put("warnings", warnings),
-                    "created user " + name);
+            printChange(warnings, "created user " + name);
         }
     }
 
@@ -89,12 +80,7 @@ final class UserCommand extends Subcommand.Group {
                 "  weir user set-password alice --current-password-file old     as alice",
                 "  weir user set-password billing --password-file /run/secrets/billing"
             })
-    static final class SetPassword extends AbstractSecurityCommand {
-        @Parameters(
-                paramLabel = "NAME",
-                converter = UserNameConverter.class,
-                description = "The user's name.")
-        private String name = "";
+    static final class SetPassword extends AbstractUserCommand {
 
         @Mixin private PasswordOption password = new PasswordOption();
 
@@ -116,10 +102,7 @@ final class UserCommand extends Subcommand.Group {
                                     PasswordOption.readFrom(currentFile),
                                     password.read(name));
             var warnings = response.getWarningsList();
-            warn(warnings);
-            print(
-                    JsonBuilder.object().put("user", name).put("warnings", warnings),
-                    "changed the password of user " + name);
+            printChange(warnings, "changed the password of user " + name);
         }
     }
 
@@ -136,12 +119,7 @@ final class UserCommand extends Subcommand.Group {
                 "  weir user delete alice",
                 "  weir acl revoke alice --all     also remove the user's permissions"
             })
-    static final class Delete extends AbstractSecurityCommand {
-        @Parameters(
-                paramLabel = "NAME",
-                converter = UserNameConverter.class,
-                description = "The user's name.")
-        private String name = "";
+    static final class Delete extends AbstractUserCommand {
 
         @Override
         void run(SecurityAdmin security) {
