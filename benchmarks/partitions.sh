@@ -9,5 +9,5 @@ ulimit -n 4096
 # Logback is left off the class path, because without a configuration it would log everything.
 exec "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
     -Dslf4j.internal.verbosity=ERROR \
-    -cp "$(ls broker-node/target/weir.jar broker-node/target/lib/*.jar | grep -v logback | paste -sd:)" \
+    -cp "broker-node/target/weir.jar:$(ls broker-node/target/lib/*.jar | grep -v logback | paste -sd:)" \
     benchmarks/src/main/java/dev/weir/benchmarks/ManyPartitionsBenchmark.java "$PWD/broker-node/target/weir" "${1:-10000}"

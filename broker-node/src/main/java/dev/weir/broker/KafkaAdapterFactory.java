@@ -12,7 +12,6 @@ import dev.weir.broker.kafka.KafkaAdapter;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaHandlerRegistry;
 import dev.weir.broker.kafka.KafkaListenerContext;
-import dev.weir.broker.kafka.KeyedEntries;
 import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.kafka.admin.AdminHandlerRegistrar;
 import dev.weir.broker.kafka.gateway.GatewayApis;
@@ -45,7 +44,6 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /// Creates the Kafka protocol adapter for a listener, with a handler for each supported Kafka API
 /// that calls the node's services.
@@ -70,12 +68,6 @@ record KafkaAdapterFactory(
     /// @param gateway relays the requests of clients if the cluster has one advertised address
     KafkaAdapter createAdapter(
             KafkaListenerContext context, OpenStreamRegistry streams, GatewayService gateway) {
-        if (!context.isInternal() && !KeyedEntries.isInUse()) {
-            LoggerFactory.getLogger(KafkaAdapterFactory.class)
-                    .warn(
-                            "The work for a Kafka request is not limited, because kafka-clients"
-                                    + " precedes weir.jar on the class path. Put weir.jar first");
-        }
         var address = context.isInternal() ? null : dependencies.config().kafkaAdvertisedAddress();
         var endpoint = address == null ? null : new Endpoint(address.host(), address.port());
         var handlers = handlers(view(endpoint));

@@ -3,6 +3,7 @@ package dev.weir.broker;
 
 import dev.weir.broker.config.ConfigException;
 import dev.weir.broker.config.HostPort;
+import dev.weir.broker.kafka.KeyedEntries;
 import dev.weir.broker.lifecycle.RegistrationException;
 import dev.weir.client.tls.TlsException;
 import dev.weir.log.LogException;
@@ -23,6 +24,19 @@ import java.util.List;
 final class StartupErrors {
 
     private StartupErrors() {}
+
+    /// Checks that Kafka's messages use [KeyedEntries].
+    ///
+    /// @throws BrokerStartException if not, because one request could then block the node
+    static void requireKeyedEntries() {
+        if (!KeyedEntries.isInUse()) {
+            throw new BrokerStartException(
+                    "kafka-clients precedes weir.jar on the class path, so the work for a Kafka"
+                            + " request would not be limited: put weir.jar first, or set"
+                            + " kafka.protocol.enable=false",
+                    null);
+        }
+    }
 
     /// Returns a [BrokerStartException] for a known kind of failure, and any other failure
     /// unchanged.
