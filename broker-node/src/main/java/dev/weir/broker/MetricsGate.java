@@ -2,7 +2,6 @@
 package dev.weir.broker;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpsExchange;
 
 import dev.weir.broker.MetricsEndpoint.Refusal;
 import dev.weir.broker.console.HttpListener;
@@ -10,6 +9,7 @@ import dev.weir.broker.console.OriginValidator;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer;
+import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.broker.security.authn.ClientInfo;
@@ -18,6 +18,8 @@ import dev.weir.broker.security.authn.LoginFailure;
 import dev.weir.broker.security.authn.LoginResult;
 
 import java.util.Optional;
+
+import javax.net.ssl.SSLSession;
 
 /// Decides who may read `/metrics`. Over TLS, the caller needs credentials with `DESCRIBE` on the
 /// cluster. Thread-safe.
@@ -32,11 +34,14 @@ record MetricsGate(
         if (foreignOrigin.isPresent()) {
             return Optional.of(new Refusal(403, foreignOrigin.get()));
         }
-        if (!(exchange instanceof HttpsExchange secure)) {
-            return Optional.empty();
+        var session = HttpListener.sessionOf(exchange);
+        if (session == null) {
+            return HttpListener.admit(exchange, Principal.ANONYMOUS)
+                    ? Optional.empty()
+                    : Optional.of(new Refusal(503, HttpListener.TOO_MANY_CONNECTIONS));
         }
         var header = exchange.getRequestHeaders().getFirst("Authorization");
-        return switch (authenticatorOf(secure).authenticate(header).join()) {
+        return switch (authenticatorOf(exchange, session).authenticate(header).join()) {
             case LoginResult.Rejected(var failure, _) when failure.isTemporary() ->
                     Optional.of(new Refusal(503, failure.message()));
             case LoginResult.Rejected(var failure, _) -> unauthenticated(exchange, failure);
@@ -51,15 +56,18 @@ record MetricsGate(
 
     /// Returns the connection's authenticator, so that a scraper's password is verified and its
     /// login recorded only once. Sessions are never resumed, so each belongs to one connection.
-    private ConnectionAuthenticator authenticatorOf(HttpsExchange exchange) {
-        var session = exchange.getSSLSession();
+    private ConnectionAuthenticator authenticatorOf(HttpExchange exchange, SSLSession session) {
         var key = ConnectionAuthenticator.class.getName();
         if (session.getValue(key) instanceof ConnectionAuthenticator existing) {
             return existing;
         }
         var created =
                 authentication.connect(
-                        ClientInfo.of(PROTOCOL, exchange.getRemoteAddress(), session));
+                        ClientInfo.of(
+                                PROTOCOL,
+                                exchange.getRemoteAddress(),
+                                session,
+                                HttpListener.isOpen(exchange)));
         session.putValue(key, created);
         return created;
     }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import com.sun.net.httpserver.HttpHandler;
+
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.console.BrowserProtocol;
 import dev.weir.broker.console.ConsoleServer;
 import dev.weir.broker.console.HttpListener;
-import dev.weir.broker.console.HttpsListener;
-import dev.weir.broker.console.PlainHttpListener;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.ListenerSetup;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
@@ -21,6 +21,7 @@ import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.ProtocolDetector;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.AuditLog;
+import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.broker.tls.NodeTls;
 import dev.weir.broker.tls.ServerTls;
@@ -72,7 +73,7 @@ record NodeListeners(
     GrpcServer openClientListener(ServiceWiring services, @Nullable ConsoleServer console) {
         try {
             var budget = services.budgets().clients().requests();
-            var buffers = services.budgets().grpcBuffers();
+            var buffers = services.budgets().received();
             var responses = new ResponseSizeLimiter(services.budgets().clients().responses());
             var guarded =
                     services.services().stream()
@@ -94,11 +95,13 @@ record NodeListeners(
             throws IOException {
         var protocols = new ArrayList<ProtocolDetector.AlternateProtocol>();
         if (config.get(BrokerConfigKey.KAFKA_PROTOCOL_ENABLE)) {
+            StartupErrors.requireKeyedEntries();
             protocols.add(wiring.createKafkaAdapter(listener, state, loops));
         }
         var setup = setup(listener, protocols, console);
         if (listener.peerType() == GrpcServer.PeerType.CLIENTS) {
             setup.serveClients(wiring.quotas(), wiring.connections());
+            setup.chargeMemory(wiring.budgets().received());
         }
         return GrpcServer.start(listener, loops, services, state, setup);
     }
@@ -133,17 +136,29 @@ record NodeListeners(
     /// Returns the factory of the console's or the metrics listener.
     private HttpListener.Factory http(Listener listener) {
         if (tls == null || config.isOpen(listener)) {
-            HttpServerDefaults.apply();
-            return PlainHttpListener::new;
+            var refusals = new ConnectionRefusals(metrics, listener.label());
+            return (address, handler) ->
+                    new HttpListener(
+                            address,
+                            authentication.allowsAnonymous() ? admittingAll(handler) : handler,
+                            authentication,
+                            refusals,
+                            null);
         }
         var settings = new ServerTls(tls, config, listener, metrics, audit);
-        return (address, handler) ->
-                new HttpsListener(
-                        address,
-                        handler,
-                        authentication,
-                        new TlsAcceptor(
-                                settings, config, listener, HttpListener.MAX_CONNECTIONS, true));
+        return (address, handler) -> {
+            var acceptor =
+                    new TlsAcceptor(settings, config, listener, HttpListener.MAX_CONNECTIONS, true);
+            return new HttpListener(address, handler, authentication, acceptor.refusals(), acceptor);
+        };
+    }
+
+    /// Where nobody logs in, a connection is admitted with its first request, and can be reused.
+    private static HttpHandler admittingAll(HttpHandler handler) {
+        return exchange -> {
+            var _ = HttpListener.admit(exchange, Principal.ANONYMOUS);
+            handler.handle(exchange);
+        };
     }
 
     /// Opens the web console. Returns empty if it is disabled or its default address is in use.

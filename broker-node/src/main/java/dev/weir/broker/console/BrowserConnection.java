@@ -37,14 +37,15 @@ import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
-/// An HTTP/1 connection to the client listener or to an [HttpsListener]. Netty's codec parses and
+/// An HTTP/1 connection to the client listener or to an [HttpListener]. Netty's codec parses and
 /// writes the messages on the event loop, and one virtual thread serves the requests in order
 /// through the blocking methods. The socket is read only while that thread waits for input.
 final class BrowserConnection extends ChannelDuplexHandler {
     private static final Logger LOG = LoggerFactory.getLogger(BrowserConnection.class);
 
-    /// The time for waiting for a request and receiving it, as at a [PlainHttpListener].
+    /// The time for waiting for a request and receiving it.
     private static final long REQUEST_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
 
     private static final long WRITE_TIMEOUT_S = 60;
@@ -56,6 +57,7 @@ final class BrowserConnection extends ChannelDuplexHandler {
     private static final int MAX_UNREAD_PARTS = 256;
 
     private final Channel channel;
+    private final BooleanSupplier isOpen;
     private final ConnectionRefusals refusals;
     private final Session session;
     private final BlockingQueue<Part> input = new LinkedBlockingQueue<>();
@@ -82,6 +84,7 @@ final class BrowserConnection extends ChannelDuplexHandler {
 
     BrowserConnection(Channel channel, ConnectionRefusals refusals, Session session) {
         this.channel = channel;
+        this.isOpen = channel::isOpen;
         this.refusals = refusals;
         this.session = session;
     }
@@ -151,6 +154,10 @@ final class BrowserConnection extends ChannelDuplexHandler {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         close();
+    }
+
+    BooleanSupplier isOpen() {
+        return isOpen;
     }
 
     ConnectionSlot slot() {

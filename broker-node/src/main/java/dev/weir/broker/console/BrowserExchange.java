@@ -3,9 +3,9 @@ package dev.weir.broker.console;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpContext;
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpPrincipal;
-import com.sun.net.httpserver.HttpsExchange;
 
 import dev.weir.broker.admission.ConnectionSlot;
 
@@ -20,12 +20,15 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.util.function.BooleanSupplier;
 
 import javax.net.ssl.SSLSession;
 
@@ -33,14 +36,14 @@ import javax.net.ssl.SSLSession;
 /// to a handler. It has no context, attributes or filters.
 ///
 /// Not thread-safe: used only by the connection's serving thread.
-final class BrowserExchange extends HttpsExchange {
+final class BrowserExchange extends HttpExchange {
     /// A connection is reused only if at most this much of a request was left unread.
     private static final int MAX_SKIPPED_BYTES = 64 << 10;
 
     private static final int MAX_WRITE_BYTES = 64 << 10;
 
     private final BrowserConnection connection;
-    private final SSLSession session;
+    private final @Nullable SSLSession session;
     private final HttpRequest request;
     private final InetSocketAddress remoteAddress;
     private final URI uri;
@@ -55,7 +58,8 @@ final class BrowserExchange extends HttpsExchange {
     private long remainingBytes;
 
     /// @throws IllegalArgumentException if the request is malformed
-    private BrowserExchange(BrowserConnection connection, SSLSession session, HttpRequest request) {
+    private BrowserExchange(
+            BrowserConnection connection, @Nullable SSLSession session, HttpRequest request) {
         this.connection = connection;
         this.session = session;
         this.request = request;
@@ -68,10 +72,20 @@ final class BrowserExchange extends HttpsExchange {
     }
 
     /// Passes the requests of a connection to `handler`, until the connection cannot be reused.
-    static void serveAll(BrowserConnection browser, SSLSession session, HttpHandler handler)
+    ///
+    /// @param mayStay asked before each request; false ends the connection with an error
+    static void serveAll(
+            BrowserConnection browser,
+            @Nullable SSLSession session,
+            HttpHandler handler,
+            BooleanSupplier mayStay)
             throws IOException {
         BrowserExchange exchange;
         do {
+            if (!mayStay.getAsBoolean()) {
+                browser.reject(503, HttpListener.TOO_MANY_CONNECTIONS);
+                return;
+            }
             var request = browser.nextRequest();
             try {
                 exchange = new BrowserExchange(browser, session, request);
@@ -184,9 +198,13 @@ final class BrowserExchange extends HttpsExchange {
         return connection.localAddress();
     }
 
-    @Override
-    public SSLSession getSSLSession() {
+    /// Returns null for plain HTTP.
+    @Nullable SSLSession session() {
         return session;
+    }
+
+    BooleanSupplier isOpen() {
+        return connection.isOpen();
     }
 
     @Override

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.console;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.sun.net.httpserver.HttpHandler;
 
-import dev.weir.broker.admission.ConnectionAdmission;
 import dev.weir.broker.admission.ConnectionSlot;
 import dev.weir.broker.metrics.ConnectionRefusals;
 import dev.weir.broker.metrics.RefusalCause;
 import dev.weir.broker.net.ClientConnectionRegistry;
 import dev.weir.broker.net.ProtocolDetector;
+import dev.weir.broker.security.Principal;
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -18,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -42,14 +45,16 @@ public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol
                                             .getInt())
                     .collect(Collectors.toUnmodifiableSet());
 
-    /// Leaves room for the connections that have not logged in, which have their own limit.
-    private static final int MAX_BROWSERS =
-            HttpListener.MAX_CONNECTIONS + ConnectionAdmission.MAX_PENDING;
+    /// The limit that users share. Super users, and connections that have not logged in, have their
+    /// own limits.
+    private static final int MAX_BROWSERS = 2 * HttpListener.MAX_CONNECTIONS;
 
     private final HttpHandler console;
     private final Function<Channel, @Nullable SSLSession> sessions;
     private final ConnectionRefusals refusals;
-    private final AtomicInteger browsers = new AtomicInteger();
+    
+    @GuardedBy("this")
+    private final FairShare browsers = new FairShare(MAX_BROWSERS);
 
     /// @param sessions returns a connection's TLS session, or null if it is plaintext
     public BrowserProtocol(
@@ -69,8 +74,6 @@ public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol
     @Override
     public ChannelHandler handler(Channel channel) {
         ClientConnectionRegistry.identifyProtocol(channel, "console");
-        int browserCount = browsers.incrementAndGet();
-        channel.closeFuture().addListener(_ -> browsers.decrementAndGet());
         var session = sessions.apply(channel);
         if (session == null) {
             refusals.record(RefusalCause.PLAINTEXT, channel.remoteAddress());
@@ -79,14 +82,36 @@ public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol
                     refusals,
                     browser -> browser.reject(400, "The console requires TLS: use https://"));
         }
-        if (browserCount > MAX_BROWSERS && !ConnectionSlot.of(channel).isSuperUser()) {
-            refusals.record(RefusalCause.CONNECTION_LIMIT, channel.remoteAddress());
-            return new BrowserConnection(
-                    channel,
-                    refusals,
-                    browser -> browser.reject(503, HttpListener.TOO_MANY_CONNECTIONS));
-        }
+        var isCounted = new AtomicBoolean();
         return new BrowserConnection(
-                channel, refusals, browser -> BrowserExchange.serveAll(browser, session, console));
+                channel,
+                refusals,
+                browser ->
+                        BrowserExchange.serveAll(
+                                browser, session, console, () -> tryCount(channel, isCounted)));
+    }
+
+    /// Counts a connection for its user, as soon as that is known. Returns false if the user has
+    /// its share of the connections.
+    private boolean tryCount(Channel channel, AtomicBoolean isCounted) {
+        if (!(ConnectionSlot.principalOf(channel) instanceof Principal.User(var name))
+                || isCounted.getAndSet(true)) {
+            return true;
+        }
+        var owner = ResourceOwner.user(name);
+        if (!tryAdd(owner, 1)) {
+            refusals.record(RefusalCause.CONNECTION_LIMIT, channel.remoteAddress());
+            return false;
+        }
+        channel.closeFuture().addListener(_ -> tryAdd(owner, -1));
+        return true;
+    }
+
+    private synchronized boolean tryAdd(ResourceOwner owner, int change) {
+        boolean fits = browsers.admits(owner, change);
+        if (fits) {
+            browsers.add(owner, change);
+        }
+        return fits;
     }
 }

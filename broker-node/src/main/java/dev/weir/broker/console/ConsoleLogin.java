@@ -47,7 +47,6 @@ public final class ConsoleLogin {
     private final SessionCookie cookie;
 
     /// The most recently used connections, so that a header is verified and audited once for each.
-    /// The HTTP server does not report when a connection closes.
     private final LinkedHashMap<ClientInfo, ConnectionAuthenticator> connections =
             new LinkedHashMap<>(16, 0.75f, true);
 
@@ -197,7 +196,7 @@ public final class ConsoleLogin {
 
     /// A console on plain HTTP is meant for a proxy that terminates TLS, so it accepts passwords.
     private static ClientInfo clientInfo(ConsolePeer peer) {
-        return new ClientInfo(PROTOCOL, peer.address(), peer.certificate(), true);
+        return new ClientInfo(PROTOCOL, peer.address(), peer.certificate(), true, peer.isOpen());
     }
 
     private static RequestContext context(Principal principal, ConsolePeer peer) {

@@ -2,7 +2,6 @@
 package dev.weir.broker.console;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpsExchange;
 
 import dev.weir.broker.security.CertificateIdentity;
 
@@ -10,19 +9,21 @@ import org.jspecify.annotations.Nullable;
 
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
+import java.util.function.BooleanSupplier;
 
 /// The other end of a connection to the console. No other class reads the address or the
 /// certificate from an exchange. Headers such as `X-Forwarded-For` are never used, because any
 /// client can send them.
 ///
 /// @param certificate the client certificate that the TLS handshake verified, if any
-record ConsolePeer(InetSocketAddress address, @Nullable X509Certificate certificate) {
+record ConsolePeer(
+        InetSocketAddress address, @Nullable X509Certificate certificate, BooleanSupplier isOpen) {
 
     static ConsolePeer of(HttpExchange exchange) {
+        var session = HttpListener.sessionOf(exchange);
         return new ConsolePeer(
                 exchange.getRemoteAddress(),
-                exchange instanceof HttpsExchange https
-                        ? CertificateIdentity.peerCertificate(https.getSSLSession()).orElse(null)
-                        : null);
+                session == null ? null : CertificateIdentity.peerCertificate(session).orElse(null),
+                HttpListener.isOpen(exchange));
     }
 }

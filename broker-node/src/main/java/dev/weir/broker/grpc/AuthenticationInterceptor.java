@@ -60,11 +60,13 @@ final class AuthenticationInterceptor implements ServerInterceptor {
                 new ServerTransportFilter() {
                     @Override
                     public Attributes transportReady(Attributes connection) {
+                        var slot = Objects.requireNonNull(connection.get(ListenerSetup.SLOT));
                         var client =
                                 ClientInfo.of(
                                         CallerInterceptor.PROTOCOL,
                                         connection.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
-                                        connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+                                        connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION),
+                                        slot::isOpen);
                         return connection.toBuilder()
                                 .set(CONNECTION, authentication.connect(client))
                                 .build();

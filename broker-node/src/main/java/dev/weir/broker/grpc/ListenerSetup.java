@@ -3,7 +3,9 @@ package dev.weir.broker.grpc;
 
 import dev.weir.broker.admission.ConnectionAdmission;
 import dev.weir.broker.admission.ConnectionSlot;
+import dev.weir.broker.admission.ReadSizeLimiter;
 import dev.weir.broker.config.Listener;
+import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.metrics.ConnectionRefusals;
 import dev.weir.broker.metrics.RefusalCause;
@@ -22,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// Everything that a listener applies to its connections besides gRPC: TLS, the limits on
 /// connections, and the other protocols on its port. Thread-safe.
@@ -37,6 +40,9 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
 
     /// Null at the internal listener.
     private volatile @Nullable Clients clients;
+
+    /// Null if incomplete frames are not charged.
+    private volatile @Nullable MemoryBudget receiveBuffers;
 
     private record Clients(QuotaEnforcer quotas, ClientConnectionRegistry connections) {}
 
@@ -97,8 +103,16 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
         clients = new Clients(quotas, connections);
     }
 
+    /// Charges connections and their incomplete HTTP/2 frames to their owners. Call it before the
+    /// listener starts.
+    public void chargeMemory(GrpcReceiveBudgets budgets) {
+        receiveBuffers = budgets.buffers();
+        admission.chargeMemory(budgets.connections(), tls != null);
+    }
+
     @Override
     public void onAccepted(Channel connection) {
+        var _ = ReadSizeLimiter.of(connection);
         if (!(connection.remoteAddress() instanceof InetSocketAddress peer)) {
             refuse(connection);
             return;
@@ -115,7 +129,10 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
         }
         if (sockets != null) {
             var limit = sockets.add(peer.getAddress());
-            if (limit.isPresent()) {
+            if (tls != null && limit.equals(Optional.of(RefusalCause.ADDRESS_LIMIT))) {
+                tls.accept(connection, () -> admitOnlySuperUser(connection, peer));
+                return;
+            } else if (limit.isPresent()) {
                 refusals.record(limit.get(), peer);
                 refuse(connection);
                 return;
@@ -126,6 +143,16 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
             admission.register(connection);
         } else {
             tls.accept(connection, () -> admission.register(connection));
+        }
+    }
+
+    /// Closes a connection above the limit of its address, unless its certificate is that of a
+    /// super user. Until then, only the limits on handshakes apply to it.
+    private void admitOnlySuperUser(Channel connection, InetSocketAddress peer) {
+        admission.register(connection);
+        if (!ConnectionSlot.of(connection).isSuperUser()) {
+            refusals.record(RefusalCause.ADDRESS_LIMIT, peer);
+            refuse(connection);
         }
     }
 
@@ -149,6 +176,11 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
         if (limitsHttp2Abuse()) {
             var guard = new Http2AbuseGuard(detector.channel(), http2, refusals);
             detector.pipeline().addAfter(detector.name(), null, guard);
+        }
+        var budget = receiveBuffers;
+        if (budget != null) {
+            var limiter = new IncompleteFrameLimiter(detector.channel(), budget);
+            detector.pipeline().addAfter(detector.name(), null, limiter);
         }
         var session = TlsAcceptor.sessionOf(detector.channel());
         var attributes = Attributes.newBuilder().set(SLOT, slot);

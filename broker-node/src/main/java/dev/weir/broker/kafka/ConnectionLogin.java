@@ -103,7 +103,11 @@ final class ConnectionLogin implements AutoCloseable {
         var session = tls == null ? null : tls.engine().getSession();
         authenticator =
                 shared.service.connect(
-                        ClientInfo.of(host.caller().protocol(), channel.remoteAddress(), session));
+                        ClientInfo.of(
+                                host.caller().protocol(),
+                                channel.remoteAddress(),
+                                session,
+                                channel::isOpen));
         if (isRestricted()) {
             startLoginTimer();
         }

@@ -550,12 +550,13 @@ public record BrokerConfigKey<T>(
                     "max.connections",
                     ConfigValueType.integer(1, 1_000_000),
                     "",
-                    "10000",
+                    null,
                     "The maximum number of client connections. Further connections are closed. With"
                             + " authentication, only those that have logged in count, one user can"
-                            + " have 80% of them, and super users can have 64 more. The limit is"
-                            + " reduced if the process's open file limit"
-                            + " (`ulimit -n`) is too low for it.");
+                            + " have 80% of them, and super users can have 64 more. Connections are"
+                            + " also limited by the heap and by the process's open file limit"
+                            + " (`ulimit -n`). If not set: one for every 32 KiB of the heap, and at"
+                            + " least 12,500.");
     public static final BrokerConfigKey<Integer> MAX_CONNECTIONS_PER_IP =
             optional(
                     "max.connections.per.ip",
@@ -563,8 +564,8 @@ public record BrokerConfigKey<T>(
                     "",
                     null,
                     "The maximum number of client connections from one IP address. Further"
-                            + " connections are closed immediately. By default, only"
-                            + " `max.connections` applies.");
+                            + " connections are closed, except those of super users. By default,"
+                            + " only `max.connections` applies.");
 
     public static final BrokerConfigKey<Integer> TLS_HANDSHAKES_MAX =
             optional(
@@ -573,7 +574,7 @@ public record BrokerConfigKey<T>(
                     "",
                     "1024",
                     "The maximum number of incomplete TLS handshakes at each listener except the"
-                            + " quorum's. At the limit, the oldest handshake"
+                            + " quorum's. At the limit, a handshake"
                             + " of the address with the most handshakes is closed.");
 
     public static final BrokerConfigKey<Integer> TLS_HANDSHAKES_MAX_PER_IP =
@@ -582,8 +583,8 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.integer(1, 100_000),
                     "",
                     "256",
-                    "The maximum number of incomplete TLS handshakes from one IP address. Further"
-                            + " connections from it are closed immediately.");
+                    "The maximum number of incomplete TLS handshakes from one IP address. A"
+                            + " further connection from it replaces one of them.");
 
     public static final BrokerConfigKey<Integer> TLS_HANDSHAKE_TIMEOUT_MS =
             optional(

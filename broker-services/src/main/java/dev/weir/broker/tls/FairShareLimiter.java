@@ -41,7 +41,7 @@ public final class FairShareLimiter<C> {
         return add(address, connection, false);
     }
 
-    /// Like [#add], but a new connection always replaces another one at the total limit, so that
+    /// Like [#add], but a new connection always replaces another one at either limit, so that
     /// other clients behind the same proxy can still connect.
     ///
     /// It replaces the connection of median age instead of the oldest. Otherwise none would stay
@@ -53,11 +53,14 @@ public final class FairShareLimiter<C> {
     private synchronized Optional<C> add(InetAddress address, C connection, boolean replacesOwn) {
         var own = counted.get(address);
         int ownCount = own == null ? 0 : own.size();
-        if (ownCount >= maxPerAddress) {
-            return Optional.of(connection);
-        }
         C evicted = null;
-        if (count >= max) {
+        if (own != null && ownCount >= maxPerAddress) {
+            if (!replacesOwn) {
+                return Optional.of(connection);
+            }
+            evicted = median(own);
+            remove(address, evicted);
+        } else if (count >= max) {
             var largest =
                     Collections.max(
                             counted.entrySet(),

@@ -65,6 +65,7 @@ final class HandshakeGate extends ChannelDuplexHandler {
 
     private boolean isLingering;
     private long decryptedRecords;
+    private int incompleteRecordBytes;
 
     HandshakeGate(TlsAcceptor acceptor, Channel channel, Runnable onEstablished) {
         this.onEstablished = onEstablished;
@@ -80,7 +81,12 @@ final class HandshakeGate extends ChannelDuplexHandler {
         timeout =
                 ctx.executor()
                         .schedule(onTimeout, acceptor.handshakeTimeoutMs(), TimeUnit.MILLISECONDS);
-        acceptor.handshakes().add(peer.getAddress(), this).ifPresent(HandshakeGate::evict);
+        acceptor.handshakes().addReplacing(peer.getAddress(), this).ifPresent(HandshakeGate::evict);
+    }
+
+    /// Returns the size of the record that the latest reads have left incomplete.
+    int incompleteRecordBytes() {
+        return incompleteRecordBytes;
     }
 
     /// Closes the connection because there are too many handshakes. Thread-safe.
@@ -256,6 +262,18 @@ final class HandshakeGate extends ChannelDuplexHandler {
                     && input.readableBytes() < readableBefore) {
                 onEmptyRecord();
             }
+        }
+
+        @Override
+        public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
+            if (state == State.ESTABLISHED
+                    && actualReadableBytes() > 0
+                    && internalBuffer().hasArray()) {
+                // See HeapCumulator.
+                channelRead(ctx, Unpooled.EMPTY_BUFFER);
+            }
+            incompleteRecordBytes = actualReadableBytes();
+            super.channelReadComplete(ctx);
         }
 
         private void onEmptyRecord() {

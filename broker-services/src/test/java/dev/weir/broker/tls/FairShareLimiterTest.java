@@ -39,6 +39,17 @@ class FairShareLimiterTest {
         assertThat(limiter.addReplacing(A, "a4")).contains("a3");
     }
 
+    @Test
+    void replacesAConnectionAtTheLimitOfItsAddressOnRequest() {
+        var limiter = new FairShareLimiter<String>(10, 2);
+        limiter.add(B, "b1");
+        limiter.add(A, "a1");
+        limiter.add(A, "a2");
+
+        assertThat(limiter.addReplacing(A, "a3")).contains("a2");
+        assertThat(limiter.addReplacing(B, "b2")).isEmpty();
+    }
+
     /// Each login takes as long as the arrival of four times the limit.
     @ParameterizedTest
     @ValueSource(ints = {1, 4, 50, 5_000})

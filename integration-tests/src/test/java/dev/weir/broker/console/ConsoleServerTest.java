@@ -11,6 +11,7 @@ import dev.weir.testkit.FreePorts;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
@@ -241,6 +243,35 @@ class ConsoleServerTest {
         } finally {
             for (var partialRequest : partialRequests) {
                 partialRequest.close();
+            }
+        }
+    }
+
+    /// Each connection sends nothing, a part of a request, or a whole one.
+    @Tag("long")
+    @ParameterizedTest
+    @ValueSource(strings = {"", "GET / HTTP/1.1\r\nHo", "GET /health HTTP/1.1\r\n\r\n"})
+    void oneAddressCannotTakeAllConnections(String sent) throws IOException {
+        var loopback = InetAddress.ofLiteral("127.0.0.1");
+        var source = InetAddress.ofLiteral("127.0.0.2");
+        for (var target : Map.of(port, "/session", metricsPort, "/metrics").entrySet()) {
+            var sockets = new ArrayList<Socket>();
+            try {
+                for (int i = 0; i < HttpListener.MAX_CONNECTIONS + 50; i++) {
+                    var socket = new Socket(loopback, target.getKey(), source, 0);
+                    sockets.add(socket);
+                    socket.getOutputStream().write(sent.getBytes(StandardCharsets.ISO_8859_1));
+                    if (sent.endsWith("\n")) {
+                        assertThat(socket.getInputStream().read()).isEqualTo('H');
+                    }
+                }
+
+                var request = "GET " + target.getValue() + " HTTP/1.1\nHost: localhost\n\n";
+                assertThat(raw(target.getKey(), request)).isEqualTo("HTTP/1.1 200");
+            } finally {
+                for (var socket : sockets) {
+                    socket.close();
+                }
             }
         }
     }

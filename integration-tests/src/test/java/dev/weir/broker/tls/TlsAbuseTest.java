@@ -108,6 +108,7 @@ class TlsAbuseTest {
 
     @Test
     void addressAtItsConnectionLimitIsRefusedUntilItClosesOne() throws Exception {
+        var alice = new TlsPeer(node.authority.user(directory.resolve("limited"), "alice"));
         var sockets = new ArrayList<Socket>();
         try {
             for (int i = 0; i < MAX_PER_ADDRESS; i++) {
@@ -116,8 +117,30 @@ class TlsAbuseTest {
             }
             node.assertRefused(
                     RefusalCause.ADDRESS_LIMIT, () -> assertThat(isServed("127.0.2.1")).isFalse());
+            node.assertRefused(
+                    RefusalCause.ADDRESS_LIMIT,
+                    () -> assertThat(isServed(alice, "127.0.2.1")).isFalse());
+            assertThat(isServed(node.admin, "127.0.2.1")).as("a super user").isTrue();
             sockets.getFirst().close();
             node.await(() -> isServed("127.0.2.1"));
+        } finally {
+            for (var socket : sockets) {
+                socket.close();
+            }
+        }
+    }
+
+    @Test
+    void halfOpenHandshakesDoNotLockOutASuperUserOfTheSameAddress() throws Exception {
+        double before = node.refusals(RefusalCause.HANDSHAKE_LIMIT);
+        var sockets = new ArrayList<Socket>();
+        try {
+            for (int i = 0; i < 20; i++) {
+                sockets.add(TlsPeer.socket("127.0.2.2", node.port()));
+            }
+            node.await(() -> node.refusals(RefusalCause.HANDSHAKE_LIMIT) >= before + 4);
+
+            assertThat(isServed(node.admin, "127.0.2.2")).isTrue();
         } finally {
             for (var socket : sockets) {
                 socket.close();
@@ -239,7 +262,11 @@ class TlsAbuseTest {
     }
 
     private static boolean isServed(String source) {
-        try (var socket = attacker.over(TlsPeer.socket(source, node.port()))) {
+        return isServed(attacker, source);
+    }
+
+    private static boolean isServed(TlsPeer peer, String source) {
+        try (var socket = peer.over(TlsPeer.socket(source, node.port()))) {
             TlsPeer.callOn(socket);
             return true;
         } catch (IOException _) {

@@ -12,6 +12,8 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.HexFormat;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 import javax.net.ssl.SSLSession;
 
@@ -22,20 +24,33 @@ import javax.net.ssl.SSLSession;
 /// @param certificate the certificate that the TLS handshake verified, if any
 /// @param isEncrypted whether passwords and tokens may be sent: the connection uses TLS, or a proxy
 ///   has terminated it
+/// @param isOpen whether the connection is still open; thread-safe
 public record ClientInfo(
         String protocol,
         @Nullable SocketAddress remote,
         @Nullable X509Certificate certificate,
-        boolean isEncrypted) {
+        boolean isEncrypted,
+        BooleanSupplier isOpen) {
 
     /// Describes a connection.
     ///
     /// @param session its TLS session, or null if it is plaintext
     public static ClientInfo of(
-            String protocol, @Nullable SocketAddress remote, @Nullable SSLSession session) {
+            String protocol,
+            @Nullable SocketAddress remote,
+            @Nullable SSLSession session,
+            BooleanSupplier isOpen) {
         var certificate =
                 session == null ? null : CertificateIdentity.peerCertificate(session).orElse(null);
-        return new ClientInfo(protocol, remote, certificate, session != null);
+        return new ClientInfo(protocol, remote, certificate, session != null, isOpen);
+    }
+
+    /// Returns a check of credentials that is skipped if the connection closes before it starts.
+    Supplier<LoginResult> unlessClosed(Supplier<LoginResult> check) {
+        return () ->
+                isOpen.getAsBoolean()
+                        ? check.get()
+                        : new LoginResult.Rejected(LoginFailure.CONNECTION_CLOSED);
     }
 
     /// Returns the IP address as text, or an empty string if there is none.

@@ -19,6 +19,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /// Checks the credentials of a node that has `tls.dir`, and watches them for expiry. It starts its
 /// threads at the first password or token, and ends them when they are idle.
@@ -87,8 +88,7 @@ final class CredentialChecker implements AutoCloseable {
                 || user.length() + password.length() > MAX_PASSWORD_CHARS) {
             return refuse(LoginFailure.INVALID_PASSWORD);
         }
-        return queue.submit(
-                client.network(), user, () -> passwords.check(user, password, mechanism));
+        return submit(client, user, () -> passwords.check(user, password, mechanism));
     }
 
     CompletableFuture<LoginResult> checkToken(
@@ -98,12 +98,16 @@ final class CredentialChecker implements AutoCloseable {
         }
         return tokens == null
                 ? refuse(LoginFailure.UNSUPPORTED_MECHANISM)
-                : tokens.verify(client.network(), token, mechanism);
+                : tokens.verify(client, token, mechanism);
     }
 
     SaslExchange scram(ClientInfo client, Mechanism mechanism) {
-        return new ScramExchange(
-                mechanism, passwords, (user, check) -> queue.submit(client.network(), user, check));
+        return new ScramExchange(mechanism, passwords, (user, check) -> submit(client, user, check));
+    }
+
+    private CompletableFuture<LoginResult> submit(
+            ClientInfo client, String user, Supplier<LoginResult> check) {
+        return queue.submit(client.network(), user, client.unlessClosed(check));
     }
 
     static CompletableFuture<LoginResult> refuse(LoginFailure failure) {

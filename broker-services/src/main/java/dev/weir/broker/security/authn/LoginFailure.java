@@ -30,7 +30,8 @@ public enum LoginFailure {
     TOKEN_EXPIRED("the token has expired; obtain a new one"),
     TOKEN_CLAIMS("the token has no expiry, is not valid yet, or names no valid user"),
     KEYS_UNAVAILABLE("the node cannot fetch the keys of the token's issuer; retry later"),
-    OVERLOADED("too many logins are waiting; retry later");
+    OVERLOADED("too many logins are waiting; retry later"),
+    CONNECTION_CLOSED("the connection was closed before its credentials were checked");
 
     private final String description;
 
@@ -50,7 +51,7 @@ public enum LoginFailure {
 
     /// Returns whether the credentials were not checked, so that a retry with them may succeed.
     public boolean isTemporary() {
-        return this == KEYS_UNAVAILABLE || this == OVERLOADED;
+        return this == KEYS_UNAVAILABLE || this == OVERLOADED || this == CONNECTION_CLOSED;
     }
 
     /// Returns the error for the client.
@@ -59,7 +60,7 @@ public enum LoginFailure {
                 switch (this) {
                     case EXPIRED_CERTIFICATE -> ErrorReason.CREDENTIALS_EXPIRED;
                     case KEYS_UNAVAILABLE -> ErrorReason.NODE_NOT_READY;
-                    case OVERLOADED -> ErrorReason.NODE_OVERLOADED;
+                    case OVERLOADED, CONNECTION_CLOSED -> ErrorReason.NODE_OVERLOADED;
                     default -> ErrorReason.UNAUTHENTICATED;
                 };
         return ApiError.of(reason, message());

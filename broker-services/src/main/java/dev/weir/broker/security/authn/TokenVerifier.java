@@ -78,13 +78,16 @@ final class TokenVerifier {
 
     /// Verifies a token. If no cached key fits, the keys are fetched again, because the issuer may
     /// have added one, or replaced one under the same id.
-    CompletableFuture<LoginResult> verify(String address, String token, Mechanism mechanism) {
+    CompletableFuture<LoginResult> verify(ClientInfo client, String token, Mechanism mechanism) {
         if (token.length() > AuthenticationService.MAX_TOKEN_BYTES) {
             return CompletableFuture.completedFuture(new Rejected(LoginFailure.MALFORMED));
         }
         Function<LoginFailure, CompletableFuture<LoginResult>> check =
                 ifNoKeyFits ->
-                        queue.submit(address, token, () -> check(token, mechanism, ifNoKeyFits));
+                        queue.submit(
+                                client.network(),
+                                token,
+                                client.unlessClosed(() -> check(token, mechanism, ifNoKeyFits)));
         var unavailable = new Rejected(LoginFailure.KEYS_UNAVAILABLE);
         return keys.refreshIfOld()
                 .thenCompose(_ -> check.apply(unavailable.failure()))

@@ -48,6 +48,24 @@ class PasswordLoginTest {
         node.close();
     }
 
+    @Test
+    void passwordOfAClosedConnectionIsNotChecked() {
+        var closed = node.connect(true, () -> false);
+
+        assertThat(outcome(closed.authenticatePassword("alice", "secret")))
+                .isEqualTo("CONNECTION_CLOSED");
+        assertThat(outcome(closed.authenticate(basic("alice", "wrong"))))
+                .isEqualTo("CONNECTION_CLOSED");
+    }
+
+    @Test
+    void existingUserWithTheNameOfANodeLogsIn() throws Exception {
+        node.setPassword("node-1", "secret", SCRAM);
+
+        assertThat(scram("node-1", "secret", nonce -> nonce)).isEqualTo("node-1");
+        assertThat(plain("\0node-1\0secret")).isEqualTo("node-1");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"a,b", "a=b", "=2C=3D", "Böqüárd", "用户 𝒜"})
     void specialCharactersGiveTheSamePrincipalWithEveryMechanism(String name) throws Exception {

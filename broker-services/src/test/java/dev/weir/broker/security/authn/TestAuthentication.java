@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /// An [AuthenticationService] whose users are in a map instead of the metadata.
 final class TestAuthentication implements StoredPasswords.Source, AutoCloseable {
@@ -66,12 +67,17 @@ final class TestAuthentication implements StoredPasswords.Source, AutoCloseable 
     }
 
     ConnectionAuthenticator connect(boolean isEncrypted) {
+        return connect(isEncrypted, () -> true);
+    }
+
+    ConnectionAuthenticator connect(boolean isEncrypted, BooleanSupplier isOpen) {
         return service.connect(
                 new ClientInfo(
                         "test",
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
                         null,
-                        isEncrypted));
+                        isEncrypted,
+                        isOpen));
     }
 
     /// Returns the user of a login, or the cause of a refusal.
