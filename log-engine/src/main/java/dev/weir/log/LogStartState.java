@@ -7,7 +7,6 @@ import dev.weir.log.recovery.LogMetadataFileWriter;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongPredicate;
 
 /// Holds a partition log's start offset, the start offset that is checkpointed on disk, and the
 /// producer state at the start offset.
@@ -22,16 +21,16 @@ import java.util.function.LongPredicate;
 /// [LogStartCheckpoint] runs on another thread.
 final class LogStartState {
 
-    /// A snapshot up to this size is not worth shrinking.
-    private static final int SMALL_SNAPSHOT_BYTES = 1_024;
+    /// A state with up to this many producers is not worth shrinking.
+    private static final int FEW_PRODUCERS = 16;
 
     private final LogWritabilityState lifecycle;
     private volatile long offset;
     private long checkpointedOffset;
 
-    /// The encoded producer state at the start offset. It is that of an empty log unless a reset
-    /// supplied it or the start offset has advanced.
-    private final AtomicReference<byte[]> producerSnapshot;
+    /// The producer state at the start offset, which is replaced but never modified. It is that of
+    /// an empty log unless a reset supplied it or the start offset has advanced.
+    private final AtomicReference<ProducerStates> startProducers;
 
     /// @param offset the start offset that recovery found
     /// @param producers the producer state at that offset
@@ -39,7 +38,7 @@ final class LogStartState {
         this.lifecycle = lifecycle;
         this.offset = offset;
         this.checkpointedOffset = offset;
-        this.producerSnapshot = new AtomicReference<>(producers.encodeSnapshot());
+        this.startProducers = new AtomicReference<>(producers.copy());
     }
 
     /// Returns the first offset that readers may see. Thread-safe.
@@ -53,22 +52,22 @@ final class LogStartState {
         return checkpointedOffset;
     }
 
-    /// Returns the encoded producer state at the start offset. The caller must not modify it.
-    byte[] producerSnapshot() {
-        return Objects.requireNonNull(producerSnapshot.get());
+    /// Returns the producer state at the start offset. The caller must not modify it.
+    ProducerStates producers() {
+        return Objects.requireNonNull(startProducers.get());
     }
 
-    /// Removes evicted producers from the state at the start offset, which would otherwise keep
-    /// their memory. Thread-safe.
-    void retainProducers(LongPredicate isRetained) {
-        var before = producerSnapshot();
-        if (before.length <= SMALL_SNAPSHOT_BYTES) {
-            return;
-        }
-        var states = ProducerStates.decodeSnapshot(before, ProducerStates.DEFAULT_MAX_PRODUCERS);
-        if (states.isPresent()) {
-            states.get().retain(isRetained);
-            producerSnapshot.compareAndSet(before, states.get().encodeSnapshot());
+    /// Encodes the producer state at the start offset.
+    byte[] producerSnapshot() {
+        return producers().encodeSnapshot();
+    }
+
+    /// Removes the producers that `current` no longer has from the state at the start offset, which
+    /// would otherwise keep their memory. Thread-safe.
+    void retainProducers(ProducerStates current) {
+        var before = producers();
+        if (before.size() > FEW_PRODUCERS) {
+            startProducers.compareAndSet(before, before.retainedIn(current));
         }
     }
 
@@ -86,7 +85,7 @@ final class LogStartState {
         }
         if (newOffset > offset) {
             offset = newOffset;
-            producerSnapshot.set(producers.snapshotAt(newOffset).encodeSnapshot());
+            startProducers.set(producers.snapshotAt(newOffset));
         }
     }
 
@@ -122,8 +121,8 @@ final class LogStartState {
     }
 
     /// Replaces the producer state at the start of the log, before a reset writes it to disk.
-    void beginReset(byte[] newProducerSnapshot) {
-        producerSnapshot.set(newProducerSnapshot);
+    void beginReset(ProducerStates newProducers) {
+        startProducers.set(newProducers.copy());
     }
 
     /// Publishes the start offset that a reset has made durable.

@@ -329,7 +329,7 @@ public final class PartitionLog implements AutoCloseable {
     /// Returns the producer state at the log start offset, encoded by
     /// [ProducerStates#encodeSnapshot].
     public byte[] producersAtStart() {
-        return startState.producerSnapshot().clone();
+        return startState.producerSnapshot();
     }
 
     /// Returns whether a flush that begins now can go to [LogDirectory#journalFlush].

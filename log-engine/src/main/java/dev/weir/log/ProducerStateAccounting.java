@@ -9,7 +9,6 @@ import dev.weir.record.RecordBatch;
 import org.jspecify.annotations.Nullable;
 
 import java.util.List;
-import java.util.function.LongPredicate;
 
 /// Charges one log's producer state to the node's [ProducerStateBudget], and shrinks the log's
 /// copies of that state after evictions. Does nothing until it has a budget.
@@ -17,7 +16,7 @@ import java.util.function.LongPredicate;
 /// Not thread-safe: used only by the log's writer.
 final class ProducerStateAccounting {
 
-    /// What is known about the origin of the batches of one append.
+    /// The origin of the batches of one append: who sent them, and whether they may be old.
     ///
     /// @param writers the client that sent each buffer; empty if they are not known
     /// @param committedEndOffset batches below this offset were committed before this replica got
@@ -34,24 +33,24 @@ final class ProducerStateAccounting {
     }
 
     /// Charges the recovered state.
-    void begin(ProducerStateBudget nodeBudget, ProducerStates recovered) {
+    void begin(ProducerStateBudget nodeBudget, ProducerStates recovered, long nowMs) {
         budget = nodeBudget;
-        start.retainProducers(recovered::contains);
-        attach(recovered);
+        start.retainProducers(recovered);
+        attach(recovered, nowMs);
     }
 
     /// Charges a state that has replaced the previous one, which must be detached.
-    void attach(ProducerStates states) {
+    void attach(ProducerStates states, long nowMs) {
         if (budget != null) {
-            states.attach(budget, this::shrinkCopies);
-            budget.evictExcess();
+            states.attach(budget, () -> shrinkCopies(states));
+            budget.evictExcess(nowMs);
         }
     }
 
     /// Runs on any thread.
-    private void shrinkCopies(LongPredicate isRetained) {
+    private void shrinkCopies(ProducerStates current) {
         recent.truncateTo(0);
-        start.retainProducers(isRetained);
+        start.retainProducers(current);
     }
 
     /// See [ProducerStates#admit].
@@ -67,16 +66,14 @@ final class ProducerStateAccounting {
     /// Charges the producer of a batch that has been applied.
     ///
     /// @param index the position of the batch's buffer in the append
-    void onBatch(ProducerStates states, RecordBatch batch, Origin origin, int index, long nowMs) {
+    void onBatch(ProducerStates states, RecordBatch batch, Origin origin, int index) {
         if (budget != null && batch.hasProducerId()) {
-            states.charge(
+            states.setOrigin(
                     batch.producerId(),
                     origin.writers().isEmpty()
                             ? ProducerOwner.UNKNOWN
                             : origin.writers().get(index),
-                    batch.baseOffset() < origin.committedEndOffset()
-                            ? Math.min(nowMs, batch.maxTimestampMs())
-                            : nowMs);
+                    batch.baseOffset() >= origin.committedEndOffset());
         }
     }
 
@@ -84,7 +81,7 @@ final class ProducerStateAccounting {
     void evict(long nowMs) {
         if (budget != null) {
             budget.evictIdle(nowMs);
-            budget.evictExcess();
+            budget.evictExcess(nowMs);
         }
     }
 }

@@ -20,6 +20,7 @@ import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentList;
 import dev.weir.log.segment.SegmentReader;
 import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchFormat;
 import dev.weir.record.RecordBatches;
 
 import org.jspecify.annotations.Nullable;
@@ -100,6 +101,9 @@ final class SegmentedLog {
     /// The producer snapshots that no completed flush has written yet. The list is immutable.
     private List<LogMetadataFileWriter.ProducerSnapshot> pendingSnapshots = List.of();
 
+    /// The bytes appended since the last producer snapshot, or since the log was opened.
+    private long bytesSinceSnapshot;
+
     SegmentedLog(
             LogDirectory directory,
             TopicIdPartition partition,
@@ -162,7 +166,7 @@ final class SegmentedLog {
     }
 
     void limitProducers(ProducerStateBudget budget) {
-        accounting.begin(budget, producers);
+        accounting.begin(budget, producers, lastAppendMs);
     }
 
     boolean admitProducer(
@@ -298,10 +302,11 @@ final class SegmentedLog {
                 baseOffset = baseOffset < 0 ? batch.baseOffset() : baseOffset;
                 newEpochs = newEpochs.assign(batch.leaderEpoch(), batch.baseOffset());
                 ProducerStateReplay.apply(producers, batch, nowMs);
-                accounting.onBatch(producers, batch, origin, i, nowMs);
+                accounting.onBatch(producers, batch, origin, i);
             }
         }
         accounting.evict(nowMs);
+        bytesSinceSnapshot += bytes;
         epochs = newEpochs;
         if (producers.hasTransactions()) {
             // Published before the end offset, so before the high watermark can pass a marker.
@@ -346,6 +351,14 @@ final class SegmentedLog {
 
     /// Captures the producer state at the log end for the next flush to write.
     private void addPendingSnapshot() {
+        // A large snapshot must not outweigh the batches whose replay it saves, or pile up.
+        int count = producers.size();
+        if (count > ProducerStates.DEFAULT_MAX_PRODUCERS
+                && (bytesSinceSnapshot < (long) count * RecordBatchFormat.HEADER_BYTES
+                        || !pendingSnapshots.isEmpty())) {
+            return;
+        }
+        bytesSinceSnapshot = 0;
         var updated = new ArrayList<>(pendingSnapshots);
         updated.removeIf(snapshot -> snapshot.offset() == endOffset);
         updated.add(new LogMetadataFileWriter.ProducerSnapshot(endOffset, producers));
@@ -509,13 +522,8 @@ final class SegmentedLog {
                         == ProducerStates.TruncationResult.REBUILD_NEEDED) {
             replaceProducers(
                     new ProducerStateReplay(files, segments.all(), newEndOffset, lastAppendMs)
-                            .run(
-                                    ProducerStates.decodeSnapshot(
-                                                    start.producerSnapshot(),
-                                                    producers.maxProducers())
-                                            .orElseThrow(),
-                                    recentProducers.latest()));
-            accounting.attach(producers);
+                            .run(start.producers(), recentProducers.latest()));
+            accounting.attach(producers, lastAppendMs);
         }
         files.deleteProducerSnapshotsAbove(newEndOffset);
         stateFiles.write(generation, epochs, List.of());
@@ -570,8 +578,8 @@ final class SegmentedLog {
         epochs = newEpochs;
         replaceProducers(newProducers);
         var encoded = newProducers.encodeSnapshot();
-        start.beginReset(encoded);
-        accounting.attach(newProducers);
+        start.beginReset(newProducers);
+        accounting.attach(newProducers, lastAppendMs);
         stateFiles.write(
                 generation,
                 newEpochs,

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.LongStream;
 
 /// Tests recovery from bit flips in the batch header fields that the CRC does not cover: base
 /// offset, length, leader epoch and magic. Most tests flip a bit on a simulated disk after a
@@ -281,7 +282,7 @@ class BatchHeaderRepairTest {
 
                     assertThat(log.truncateTo(3)).isEqualTo(3);
 
-                    assertThat(log.producers().lastOffsets())
+                    assertThat(LongStream.range(0, 100).filter(log.producers().lastOffsets()))
                             .as("bit %d at %d", bit, field)
                             .containsExactly(2L);
                 }

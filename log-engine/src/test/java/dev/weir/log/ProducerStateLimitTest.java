@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
-import static dev.weir.log.producer.ProducerStateBudget.MIN_IDLE_MS;
 import static dev.weir.log.producer.ProducerStateBudget.OPEN_TRANSACTION_BYTES;
-import static dev.weir.log.producer.ProducerStateBudget.PRODUCER_BYTES;
+import static dev.weir.log.producer.ProducerStates.RETRY_WINDOW_MS;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,6 +24,7 @@ import dev.weir.record.RecordBatchFormat;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteBuffer;
@@ -39,18 +39,24 @@ import java.util.stream.Stream;
 /// Tests the node's limit for producer state on real logs: as leader, as follower and in recovery.
 class ProducerStateLimitTest {
 
-    private static final int LIMIT = 100 * PRODUCER_BYTES;
-    private static final int PARTITIONS = 20;
+    /// Enough for about 1,000 producers.
+    private static final int LIMIT = 25_000;
+
+    private static final int TOO_MANY = 2_000;
+    private static final int PARTITIONS = 4;
+    private static final long IDLE_MS = RETRY_WINDOW_MS + ProducerStates.EVICTION_DELAY_MS;
     private static final long INVENTED = 1_000_000_000;
     private static final ProducerOwner ALICE = new ProducerOwner(ResourceOwner.user("alice"));
     private static final ProducerOwner TENANT = new ProducerOwner(ResourceOwner.user("tenant"));
     private static final long ALICE_ID = ALICE.idempotentId(1);
+    private static final SequenceCheck IN_ORDER = new SequenceCheck.InOrder();
+    private static final SequenceCheck UNVERIFIABLE = new SequenceCheck.Unverifiable();
 
     private final LogDirectory directory =
             LogFixture.formatted(new SimulatedDisk(), Path.of("/data")).open();
     private final List<PartitionLog> logs = new ArrayList<>();
     private ProducerStateBudget budget = new ProducerStateBudget(LIMIT);
-    private long nowMs = 1_000_000;
+    private long nowMs = 1_800_000_000_000L;
 
     ProducerStateLimitTest() {
         openLogs();
@@ -62,7 +68,9 @@ class ProducerStateLimitTest {
 
         int admitted = flood(TENANT);
 
-        assertThat(admitted).isEqualTo(79);
+        assertThat(admitted).isBetween(650, 800);
+        nowMs += RETRY_WINDOW_MS - 1;
+        assertThat(lead(0, TENANT, idOfTenant(0), 0)).isFalse();
         for (int i = 0; i < admitted; i++) {
             assertThat(isDeduplicated(i % PARTITIONS, INVENTED + i)).isTrue();
         }
@@ -76,12 +84,12 @@ class ProducerStateLimitTest {
     void idleProducersOfTheLargestOwnerAreEvictedInOtherPartitions() {
         lead(0, ALICE, ALICE_ID, 0);
         flood(TENANT);
-        nowMs += MIN_IDLE_MS - 1;
+        nowMs += RETRY_WINDOW_MS - 1;
         lead(0, TENANT, INVENTED, 1);
-        nowMs++;
+        nowMs += ProducerStates.EVICTION_DELAY_MS + 1;
 
-        for (int i = 0; i < 60; i++) {
-            assertThat(lead(5, TENANT, TENANT.idempotentId(i), 0)).isTrue();
+        for (int i = 0; i < 600; i++) {
+            assertThat(lead(2, TENANT, idOfTenant(i), 0)).isTrue();
         }
 
         assertThat(logs.get(1).checkSequence(INVENTED + 1, (short) 0, 1, 1, nowMs))
@@ -93,11 +101,11 @@ class ProducerStateLimitTest {
     @Test
     void ownerWithOnlyIdleProducersDoesNotStayAtItsShare() {
         flood(TENANT);
-        nowMs += MIN_IDLE_MS;
+        nowMs += IDLE_MS;
 
         logs.getFirst().evictProducers(nowMs);
 
-        assertThat(budget.usedBytes()).isEqualTo(71L * PRODUCER_BYTES);
+        assertThat(budget.usedBytes()).isZero();
     }
 
     @Test
@@ -114,23 +122,23 @@ class ProducerStateLimitTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void followerAndRecoveryEvictOnlyTheTenant(boolean isTagged) {
+    void followerAndRecoveryDropOnlyTheTenantAndNeverMistakeARetry(boolean isTagged) {
         follow(0, ALICE_ID, nowMs, 0);
-        for (int i = 0; i < 400; i++) {
+        for (int i = 0; i < TOO_MANY; i++) {
             nowMs++;
-            follow(i % PARTITIONS, isTagged ? TENANT.idempotentId(i) : INVENTED + i, nowMs, 0);
+            follow(i % PARTITIONS, isTagged ? idOfTenant(i) : INVENTED + i, nowMs, 0);
             assertThat(budget.usedBytes()).isLessThan(LIMIT);
         }
+        long firstId = isTagged ? idOfTenant(0) : INVENTED;
         assertThat(isDeduplicated(0, ALICE_ID)).isTrue();
+        assertNoRetryIsAppended(firstId);
 
-        logs.forEach(PartitionLog::close);
-        assertThat(budget.usedBytes()).isZero();
-        budget = new ProducerStateBudget(LIMIT);
-        openLogs();
+        restart();
 
         assertThat(isDeduplicated(0, ALICE_ID)).isTrue();
-        assertThat(logs.stream().mapToInt(log -> log.producers().active(nowMs).size()).sum())
-                .isEqualTo(93);
+        assertNoRetryIsAppended(firstId);
+        assertThat(check(0, firstId + TOO_MANY, 0)).as("a new id").isEqualTo(IN_ORDER);
+        assertThat(check(0, ALICE.idempotentId(100), 0)).isEqualTo(IN_ORDER);
         assertThat(budget.usage(() -> Stream.of("alice", "tenant")).owners())
                 .extracting(FairShare.Holding::owner)
                 .containsExactly(
@@ -140,16 +148,95 @@ class ProducerStateLimitTest {
     }
 
     @Test
+    void droppedProducerIsRefusedAfterASnapshotUntilItsWindowEnds() {
+        for (int i = 0; i < TOO_MANY; i++) {
+            follow(0, idOfTenant(i), 0, 0);
+        }
+        var snapshot = logs.getFirst().producers().encodeSnapshot();
+        var states = ProducerStates.decodeSnapshot(snapshot, 100).orElseThrow();
+        long id = idOfTenant(0);
+        long endMs = nowMs + RETRY_WINDOW_MS;
+
+        assertThat(states.check(id, (short) 0, 0, 1, endMs - 1)).isEqualTo(UNVERIFIABLE);
+        assertThat(states.check(id, (short) 1, 0, 1, nowMs)).as("a new epoch").isEqualTo(IN_ORDER);
+        assertThat(states.check(id, (short) 0, 0, 1, endMs)).isEqualTo(IN_ORDER);
+
+        long offset = states.mapEndOffset();
+        states.append(id, (short) 0, new ProducerBatchMetadata(1, 1, offset, offset, 0), nowMs);
+        assertThat(states.check(id, (short) 0, 0, 1, nowMs)).isEqualTo(UNVERIFIABLE);
+        assertThat(states.check(id, (short) 0, 2, 1, nowMs)).isEqualTo(IN_ORDER);
+    }
+
+    @Test
+    void restartKeepsProducersWithOldTimestampsWhileTheyFit() {
+        for (int i = 0; i < 600; i++) {
+            follow(0, idOfTenant(i), 0, 0);
+        }
+
+        restart();
+        nowMs += 60_000;
+        logs.getFirst().evictProducers(nowMs);
+
+        assertThat(isDeduplicated(0, idOfTenant(0))).isTrue();
+    }
+
+    @Test
+    void clientThatInventsIdsIsNamedAfterARestartAndOthersAreAdmitted() {
+        flood(TENANT);
+        restart();
+        assertThat(largestOwner()).isEqualTo(ResourceOwner.UNKNOWN);
+        assertThat(lead(0, ALICE, 7, 0)).as("an id of an earlier version").isTrue();
+
+        for (int i = 0; i < TOO_MANY; i++) {
+            lead(i % PARTITIONS, TENANT, 2 * INVENTED + i, 0);
+        }
+
+        assertThat(budget.usage(Stream::empty).owners())
+                .extracting(FairShare.Holding::owner)
+                .containsExactly(ResourceOwner.user("tenant"), ResourceOwner.user("alice"));
+        assertThat(check(1, 7, 0)).isEqualTo(IN_ORDER);
+        assertThat(lead(1, ALICE, 7, 0)).isTrue();
+        assertThat(isDeduplicated(0, 7)).isTrue();
+    }
+
+    /// The figures of the guide, for a hundredth of the default limit.
+    @ParameterizedTest
+    @CsvSource({"1, 9500", "5, 5200"})
+    void oneUserHasSpaceForManyProducers(int batches, int expected) {
+        var hundredth = new ProducerStateBudget((512 << 20) / 16 / 100);
+        var states = new ProducerStates(100, 1_000_000_000);
+        states.attach(hundredth, () -> {});
+
+        int count = 0;
+        while (states.admit(hundredth, TENANT, idOfTenant(count), false, nowMs)) {
+            for (int i = 0; i < batches; i++) {
+                long offset = states.mapEndOffset() + 1_000;
+                long timestampMs = nowMs - 5 - (batches - 1 - i) * 1_000L;
+                var batch = new ProducerBatchMetadata(i, i, offset, offset, timestampMs);
+                states.append(idOfTenant(count), (short) 0, batch, nowMs);
+            }
+            count++;
+        }
+
+        assertThat(count).isGreaterThan(expected);
+    }
+
+    @Test
     void replicaThatCatchesUpDoesNotDisplaceRecentProducers() {
         lead(0, ALICE, ALICE_ID, 0);
         nowMs++;
 
-        for (int i = 0; i < 200; i++) {
+        for (int i = 0; i < TOO_MANY; i++) {
             follow(1, ALICE.idempotentId(100 + i), i, Long.MAX_VALUE);
         }
 
         assertThat(isDeduplicated(0, ALICE_ID)).isTrue();
-        assertThat(lead(2, ALICE, ALICE.idempotentId(2), 0)).isTrue();
+        assertThat(check(1, ALICE.idempotentId(100), 0)).isEqualTo(UNVERIFIABLE);
+        for (int second = 0; second < 3; second++) {
+            nowMs += 1_000;
+            lead(2, ALICE, ALICE.idempotentId(2), 0);
+        }
+        assertThat(isDeduplicated(2, ALICE.idempotentId(2))).as("after retries").isTrue();
     }
 
     @Test
@@ -158,13 +245,13 @@ class ProducerStateLimitTest {
         while (open < 100 && lead(open % PARTITIONS, TENANT, transactionalId(TENANT, open), 0)) {
             open++;
         }
-        assertThat(open).isEqualTo(40);
+        assertThat(open).isEqualTo(LIMIT * 3 / 4 * 4 / 5 / OPEN_TRANSACTION_BYTES);
         assertThat(lead(0, TENANT, transactionalId(TENANT, 0), 1)).as("an open one").isTrue();
         assertThat(lead(0, ALICE, transactionalId(ALICE, 99), 0)).isTrue();
 
-        nowMs += MIN_IDLE_MS;
-        for (int i = 0; i < 200; i++) {
-            follow(i % PARTITIONS, TENANT.idempotentId(i), nowMs, 0);
+        nowMs += IDLE_MS;
+        for (int i = 0; i < TOO_MANY; i++) {
+            follow(i % PARTITIONS, idOfTenant(i), nowMs, 0);
         }
         for (int i = 0; i < open; i++) {
             assertThat(isDeduplicated(i % PARTITIONS, transactionalId(TENANT, i))).isTrue();
@@ -173,66 +260,70 @@ class ProducerStateLimitTest {
         long before = budget.usedBytes();
         var commit = EndMarker.encode(transactionalId(ALICE, 99), (short) 1, true, nowMs);
         logs.getFirst().append(commit, 0, nowMs);
-        assertThat(before - budget.usedBytes()).isEqualTo(OPEN_TRANSACTION_BYTES - PRODUCER_BYTES);
+        assertThat(before - budget.usedBytes())
+                .isBetween(OPEN_TRANSACTION_BYTES - 32L, OPEN_TRANSACTION_BYTES - 16L);
     }
 
     @Test
     void truncationAndResetReleaseTheirProducers() {
-        for (int i = 0; i < 10; i++) {
+        follow(0, INVENTED, nowMs, 0);
+        long oneProducer = budget.usedBytes();
+        for (int i = 1; i < 10; i++) {
             follow(0, INVENTED + i, nowMs, 0);
         }
+        assertThat(budget.usedBytes()).isGreaterThan(oneProducer);
 
-        logs.getFirst().truncateTo(4);
-        assertThat(budget.usedBytes()).isEqualTo(4L * PRODUCER_BYTES);
+        logs.getFirst().truncateTo(1);
+        assertThat(budget.usedBytes()).isEqualTo(oneProducer);
 
         var states = new ProducerStates(10, 0);
         states.append(7, (short) 0, new ProducerBatchMetadata(0, 0, 49, 49, nowMs), nowMs);
         logs.getFirst().resetTo(50, LeaderEpochHistory.empty(), states);
-        assertThat(budget.usedBytes()).isEqualTo(PRODUCER_BYTES);
+        assertThat(budget.usedBytes()).isEqualTo(oneProducer);
     }
 
     @Test
     void stateAtTheLogStartShrinksWithEvictions() {
         var log = logs.getFirst();
         follow(0, ALICE_ID, nowMs, 0);
-        for (int i = 0; i < 90; i++) {
+        for (int i = 0; i < 800; i++) {
             follow(0, INVENTED + i, nowMs, 0);
         }
         log.advanceLogStart(log.logEndOffset());
-        assertThat(log.producersAtStart().length).isGreaterThan(4_000);
+        assertThat(atStart(log).size()).isEqualTo(801);
 
-        for (int i = 0; i < 100; i++) {
-            follow(1, INVENTED + i, nowMs, 0);
+        for (int i = 0; i < TOO_MANY; i++) {
+            follow(1 + i % 3, INVENTED + i, nowMs, 0);
         }
 
-        assertThat(log.producersAtStart().length).isLessThanOrEqualTo(1_024);
-        var atStart = ProducerStates.decodeSnapshot(log.producersAtStart(), 100).orElseThrow();
-        assertThat(atStart.contains(ALICE_ID)).isTrue();
+        assertThat(atStart(log).size()).isLessThan(400);
+        assertThat(atStart(log).contains(ALICE_ID)).isTrue();
+        assertThat(atStart(log).check(INVENTED, (short) 0, 0, 1, nowMs)).isEqualTo(UNVERIFIABLE);
     }
 
     @Test
-    void fullPartitionEvictsItsLargestOwner() {
-        var states = new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, 0);
-        for (int i = 0; i <= ProducerStates.DEFAULT_MAX_PRODUCERS + 200; i++) {
-            long id = i == 0 ? ALICE_ID : INVENTED + i;
-            states.append(id, (short) 0, new ProducerBatchMetadata(0, 0, i, i, nowMs), nowMs);
+    void fullPartitionEvictsOnlyIdleProducersOfItsLargestOwner() {
+        var states = new ProducerStates(100, 0);
+        for (int i = 0; i < 300; i++) {
+            append(states, i == 0 ? ALICE_ID : INVENTED + i, nowMs + i * 10L);
         }
+        assertThat(states.size()).isEqualTo(300);
+
+        append(states, INVENTED, nowMs + 2 * IDLE_MS);
 
         assertThat(states.contains(ALICE_ID)).isTrue();
-        assertThat(states.contains(INVENTED + 1)).isFalse();
-        assertThat(states.active(nowMs).size()).isBetween(9_900, 10_000);
+        assertThat(states.size()).isEqualTo(2);
     }
 
     @Test
-    void fullPartitionOfSmallOwnersEvictsTheLongestIdle() {
+    void fullPartitionOfSmallOwnersEvictsTheIdleOnes() {
         var states = new ProducerStates(100, 0);
         for (int i = 0; i < 110; i++) {
-            long id = i < 100 ? idOfJob(i) : ALICE.idempotentId(i);
-            states.append(id, (short) 0, new ProducerBatchMetadata(0, 0, i, i, nowMs), nowMs);
+            append(states, i < 100 ? idOfJob(i) : idOfTenant(i), i < 100 ? nowMs : nowMs + IDLE_MS);
         }
 
         for (int i = 0; i < 10; i++) {
-            assertThat(states.contains(ALICE.idempotentId(100 + i))).isTrue();
+            assertThat(states.contains(idOfTenant(100 + i))).isTrue();
             assertThat(states.contains(idOfJob(i))).isFalse();
         }
     }
@@ -240,38 +331,39 @@ class ProducerStateLimitTest {
     @Test
     void fullPartitionEvictsExpiredProducersBeforeThoseOfALargeOwner() {
         var states = new ProducerStates(100, 0);
+        long laterMs = nowMs + ProducerStates.EXPIRATION_MS + IDLE_MS;
         for (int i = 0; i < 150; i++) {
-            long id = i < 50 ? idOfJob(i) : ALICE.idempotentId(i);
-            long atMs = i < 50 ? nowMs : nowMs + ProducerStates.EXPIRATION_MS;
-            states.append(id, (short) 0, new ProducerBatchMetadata(0, 0, i, i, atMs), atMs);
+            append(states, i < 50 ? idOfJob(i) : idOfTenant(i), i < 50 ? nowMs : laterMs);
         }
 
-        assertThat(states.contains(ALICE.idempotentId(50))).isTrue();
+        assertThat(states.contains(idOfTenant(50))).isTrue();
+        assertThat(states.size()).isEqualTo(100);
     }
 
     @Test
     void manySmallOwnersDoNotDisplaceRecentProducersOfASlightlyLargerOne() {
-        for (int i = 0; i < 90; i++) {
+        for (int i = 0; i < 40; i++) {
             follow(i % PARTITIONS, idOfJob(i), nowMs, 0);
         }
 
-        for (int i = 0; i < 10; i++) {
+        for (int i = 0; i < PARTITIONS; i++) {
             follow(i, ALICE_ID, nowMs, 0);
         }
 
-        for (int i = 0; i < 10; i++) {
+        for (int i = 0; i < PARTITIONS; i++) {
             assertThat(isDeduplicated(i, ALICE_ID)).isTrue();
         }
+        assertThat(check(0, idOfJob(0), 0)).isEqualTo(UNVERIFIABLE);
     }
 
     @Test
     void expiredProducersOfSmallOwnersDoNotReduceAShare() {
-        for (int i = 0; i < 90; i++) {
+        for (int i = 0; i < 40; i++) {
             follow(i % PARTITIONS, idOfJob(i), nowMs, 0);
         }
-        nowMs += ProducerStates.EXPIRATION_MS;
+        nowMs += ProducerStates.EXPIRATION_MS + IDLE_MS;
 
-        assertThat(flood(TENANT)).isEqualTo(80);
+        assertThat(flood(TENANT)).isGreaterThan(650);
     }
 
     @Test
@@ -280,7 +372,7 @@ class ProducerStateLimitTest {
         var writers = new ArrayList<Callable<Integer>>();
         for (int i = 0; i < 4; i++) {
             var states = new ProducerStates(1_000, 0);
-            states.attach(budget, _ -> {});
+            states.attach(budget, () -> {});
             all.add(states);
             writers.add(() -> writeManyProducers(states));
         }
@@ -291,18 +383,47 @@ class ProducerStateLimitTest {
             }
         }
 
-        long count = all.stream().mapToLong(states -> states.active(nowMs).size()).sum();
-        assertThat(budget.usedBytes()).isEqualTo(count * PRODUCER_BYTES).isLessThan(LIMIT);
+        long count = all.stream().mapToLong(ProducerStates::size).sum();
+        assertThat(budget.usedBytes()).isBetween(count * 20, (long) LIMIT);
+        all.forEach(ProducerStates::detach);
+        assertThat(budget.usedBytes()).isZero();
     }
 
     private int writeManyProducers(ProducerStates states) {
         for (int i = 0; i < 3_000; i++) {
             long id = i % 3 == 0 ? 1 : i;
             states.append(id, (short) (i % 2), new ProducerBatchMetadata(0, 0, i, i, 0), nowMs + i);
-            states.charge(id, TENANT, nowMs + i);
-            budget.evictExcess();
+            states.setOrigin(id, TENANT, true);
+            budget.evictExcess(nowMs + i);
         }
         return states.encodeSnapshot().length;
+    }
+
+    private static void append(ProducerStates states, long producerId, long atMs) {
+        long offset = states.mapEndOffset();
+        var batch = new ProducerBatchMetadata(0, 0, offset, offset, atMs);
+        states.append(producerId, (short) 0, batch, atMs);
+    }
+
+    private static ProducerStates atStart(PartitionLog log) {
+        return ProducerStates.decodeSnapshot(log.producersAtStart(), 100).orElseThrow();
+    }
+
+    /// Checks the first batches of consecutive ids, which were written to the partitions in turn.
+    private void assertNoRetryIsAppended(long firstId) {
+        for (int i = 0; i < TOO_MANY; i++) {
+            assertThat(check(i % PARTITIONS, firstId + i, 0))
+                    .isInstanceOfAny(
+                            SequenceCheck.Duplicate.class, SequenceCheck.Unverifiable.class);
+        }
+        assertThat(check(0, firstId, 0)).isEqualTo(UNVERIFIABLE);
+    }
+
+    private void restart() {
+        logs.forEach(PartitionLog::close);
+        assertThat(budget.usedBytes()).isZero();
+        budget = new ProducerStateBudget(LIMIT);
+        openLogs();
     }
 
     private void openLogs() {
@@ -321,7 +442,7 @@ class ProducerStateLimitTest {
     /// Writes with invented ids to all partitions, and returns how many were admitted.
     private int flood(ProducerOwner writer) {
         int admitted = 0;
-        for (int i = 0; i < 200; i++) {
+        for (int i = 0; i < TOO_MANY; i++) {
             admitted += lead(i % PARTITIONS, writer, INVENTED + i, 0) ? 1 : 0;
         }
         return admitted;
@@ -345,8 +466,15 @@ class ProducerStateLimitTest {
     }
 
     private boolean isDeduplicated(int partition, long producerId) {
-        return logs.get(partition).checkSequence(producerId, (short) 0, 0, 1, nowMs)
-                instanceof SequenceCheck.Duplicate;
+        return check(partition, producerId, 0) instanceof SequenceCheck.Duplicate;
+    }
+
+    private SequenceCheck check(int partition, long producerId, int sequence) {
+        return logs.get(partition).checkSequence(producerId, (short) 0, sequence, 1, nowMs);
+    }
+
+    private static long idOfTenant(int number) {
+        return TENANT.idempotentId(10_000L + number);
     }
 
     private ResourceOwner largestOwner() {
@@ -356,7 +484,7 @@ class ProducerStateLimitTest {
     /// Returns the id of a producer whose address has no other.
     private static long idOfJob(int number) {
         return new ProducerOwner(ResourceOwner.address("10.0.0." + number, "job"))
-                .idempotentId(number);
+                .idempotentId(5_000L + number);
     }
 
     private static long transactionalId(ProducerOwner owner, int number) {

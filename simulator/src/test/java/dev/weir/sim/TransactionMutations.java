@@ -96,7 +96,7 @@ final class TransactionMutations {
                                     "X8 H X2",
                                     "producer/ProducerStates",
                                     "return isIdle(producerId, state, nowMs) &&",
-                                    "return nowMs - state.lastAppendMs >= EXPIRATION_MS ||")
+                                    "return nowMs - state.lastAppendMs() >= EXPIRATION_MS ||")
                             .withLikelySeed(9),
                     // Redpanda 30003.
                     inLog(

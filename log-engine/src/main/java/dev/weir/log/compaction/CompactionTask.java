@@ -21,8 +21,8 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.IntConsumer;
+import java.util.function.LongPredicate;
 
 /// Runs one compaction pass over the sealed segments of a log, in steps. Each [#run] produces one
 /// compacted segment, which the log's writer swaps in before the next step.
@@ -59,7 +59,7 @@ public final class CompactionTask implements Runnable {
             int segmentBytes,
             int indexIntervalBytes,
             long deleteRetentionMs,
-            Set<Long> producerLastOffsets,
+            LongPredicate producerLastOffsets,
             Optional<AbortedIndex> aborted,
             long nowMs,
             IntConsumer throttle) {}
@@ -337,7 +337,7 @@ public final class CompactionTask implements Runnable {
         if (retained.recordCount() < batch.recordCount() || batch.isTransactional()) {
             changedBatches++;
         }
-        var isLastOfProducer = parameters.producerLastOffsets().contains(batch.lastOffset());
+        var isLastOfProducer = parameters.producerLastOffsets().test(batch.lastOffset());
         if (retained.recordCount() > 0 || isBoundary || isLastOfProducer) {
             cleaned.add(
                     batch.isTransactional()

@@ -1,32 +1,99 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.producer;
 
-import org.jspecify.annotations.Nullable;
+import java.util.ArrayList;
+import java.util.List;
 
-import java.util.ArrayDeque;
-
-/// The state of one epoch of one producer in a partition.
+/// The state of one epoch of one producer in a partition. Immutable.
 ///
-/// Only the partition's writer uses the first group of fields, and only the [ProducerTable] uses
-/// the second.
-final class ProducerEntry {
-    final long producerId;
-    final short epoch;
-    final ArrayDeque<ProducerBatchMetadata> batches = new ArrayDeque<>(ProducerStates.MAX_BATCHES);
-    long lastAppendMs;
+/// @param batches the last batches, oldest first; must not be modified
+/// @param lastAppendMs the wall-clock time at which this replica applied the last batch or marker.
+///   The producer wrote no later than that
+/// @param markerOffset the offset of the marker that started this epoch, or -1
+/// @param tag the [owner tag][ProducerOwner] to which the entry is charged
+/// @param isLive whether the last batch was applied when it was written, and not replayed or copied
+///   later
+record ProducerEntry(
+        long producerId,
+        short epoch,
+        List<ProducerBatchMetadata> batches,
+        long lastAppendMs,
+        long markerOffset,
+        int tag,
+        boolean isLive,
+        boolean hasOpenTransaction) {
 
-    /// The offset of the marker that started this epoch, or -1.
-    long markerOffset = -1;
+    /// Returns an entry that is charged to the tag in its id.
+    static ProducerEntry of(
+            long producerId,
+            short epoch,
+            List<ProducerBatchMetadata> batches,
+            long lastAppendMs,
+            long markerOffset) {
+        int tag = ProducerOwner.tagOf(producerId);
+        return new ProducerEntry(
+                producerId, epoch, batches, lastAppendMs, markerOffset, tag, false, false);
+    }
 
-    /// The wall-clock time at which the producer last wrote. Unlike [#lastAppendMs], it is an
-    /// estimate from the batch's timestamp if the batch was replayed or copied later.
-    long activeMs;
+    /// Returns this entry after one more batch.
+    ///
+    /// @param id the batch's producer id, whose tag differs if the producer's user has changed
+    ProducerEntry withBatch(long id, ProducerBatchMetadata batch, long nowMs, boolean isOpen) {
+        var last = new ArrayList<ProducerBatchMetadata>(ProducerStates.MAX_BATCHES);
+        for (int i = batches.size() < ProducerStates.MAX_BATCHES ? 0 : 1; i < batches.size(); i++) {
+            last.add(batches.get(i));
+        }
+        last.add(batch);
+        int newTag = id == producerId ? tag : ProducerOwner.tagOf(id);
+        return new ProducerEntry(id, epoch, last, nowMs, markerOffset, newTag, isLive, isOpen);
+    }
 
-    boolean hasOpenTransaction;
-    ProducerStateBudget.@Nullable Charge charge;
+    ProducerEntry withTransaction(boolean isOpen, long appendMs) {
+        return new ProducerEntry(
+                producerId, epoch, batches, appendMs, markerOffset, tag, isLive, isOpen);
+    }
 
-    ProducerEntry(long producerId, short epoch) {
-        this.producerId = producerId;
-        this.epoch = epoch;
+    ProducerEntry withOrigin(int newTag, boolean isNowLive) {
+        return new ProducerEntry(
+                producerId,
+                epoch,
+                batches,
+                lastAppendMs,
+                markerOffset,
+                newTag,
+                isNowLive,
+                hasOpenTransaction);
+    }
+
+    /// Returns this entry without the batches and the marker at or above `offset`.
+    ProducerEntry below(long offset) {
+        if (lastOffset() < offset) {
+            return this;
+        }
+        return new ProducerEntry(
+                producerId,
+                epoch,
+                batches.stream().filter(batch -> batch.lastOffset() < offset).toList(),
+                lastAppendMs,
+                markerOffset < offset ? markerOffset : -1,
+                tag,
+                isLive,
+                hasOpenTransaction);
+    }
+
+    boolean isEmpty() {
+        return batches.isEmpty() && markerOffset < 0;
+    }
+
+    /// Returns the offset of the last record, or else that of the marker.
+    long lastOffset() {
+        return batches.isEmpty() ? markerOffset : batches.getLast().lastOffset();
+    }
+
+    /// Returns the timestamp of the last batch if that batch was replayed or copied, and otherwise
+    /// [Long#MAX_VALUE]. It suggests when the producer wrote, but proves nothing, because the
+    /// client may have chosen it.
+    long estimatedWriteMs() {
+        return isLive || batches.isEmpty() ? Long.MAX_VALUE : batches.getLast().timestampMs();
     }
 }

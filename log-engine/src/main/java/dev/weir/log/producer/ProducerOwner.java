@@ -96,17 +96,34 @@ public final class ProducerOwner {
         return tagOf(producerId) == tag;
     }
 
-    /// Returns whether this owner may use a producer id in a batch that is not transactional.
+    /// Returns whether a batch of this owner that is not transactional may be stored with this id.
     ///
-    /// Nobody may use the id of another user, which could fence that producer, make its next batch
-    /// a duplicate, or be charged to it. A client without credentials keeps its id when its address
-    /// changes.
+    /// Followers would charge another user's id to that user. A client without credentials keeps
+    /// its id when its address changes.
     public boolean mayWriteWith(long producerId) {
         int idTag = tagOf(producerId);
         return idTag == NO_TAG
                 || idTag == tag
                 || tag == SYSTEM_TAG
                 || (idTag >= FIRST_ADDRESS_TAG && tag >= FIRST_ADDRESS_TAG);
+    }
+
+    /// Returns the id of the same idempotent producer with this owner's tag, or -1 if the id is not
+    /// that of a tagged idempotent producer.
+    public long retag(long producerId) {
+        return isTaggedIdempotent(producerId) && tag != NO_TAG ? idempotentId(producerId) : -1;
+    }
+
+    /// Returns the part of an id that identifies the producer. Idempotent ids that differ only in
+    /// their tags belong to one producer, whose user has changed.
+    public static long keyOf(long producerId) {
+        return isTaggedIdempotent(producerId)
+                ? producerId & ~((long) TAG_MASK << IDEMPOTENT_SHIFT)
+                : producerId;
+    }
+
+    private static boolean isTaggedIdempotent(long producerId) {
+        return producerId >= IDEMPOTENT_FLAG && producerId < FIRST_TRANSACTIONAL_ID;
     }
 
     ResourceOwner owner() {

@@ -9,10 +9,13 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -21,16 +24,17 @@ import java.util.stream.Stream;
 /// The state is charged to [owner tags][ProducerOwner]: on a leader to that of the client that
 /// writes, and otherwise to the one in the producer id.
 ///
-/// - A leader admits a new producer if the [FairShare] of its owner allows it, after evicting
-///   [idle][#MIN_IDLE_MS] producers if necessary. Otherwise the client must retry. An owner's own
-///   new producers thus do not displace one that may still retry a batch.
-/// - Followers and recovery cannot reject a batch. Above fifteen sixteenths of the limit, the least
-///   recently active producer of the largest owner is evicted even if it is not idle. The last
-///   sixteenth stays free, so that smaller owners are always admitted.
-/// - Idle producers of the largest owner are evicted shortly before it reaches its share. An owner
-///   is therefore at its share, and reported, only because of producers that are in use.
-/// - Expired producers of any owner are evicted before idle ones. While no owner is
-///   [large][#LARGE_OWNER_DIVISOR], all owners together take the place of the largest.
+/// - A leader admits a new producer if the [FairShare] of its owner allows it. Otherwise the client
+///   must retry. An owner's new producers thus do not displace one that may still retry a batch.
+/// - Shortly before the largest owner reaches its share, its producers are evicted if their
+///   [retry window][ProducerStates#RETRY_WINDOW_MS] has ended. So are those of an owner that was
+///   refused, and the expired ones of all owners.
+/// - Followers and recovery cannot reject a batch. Above fifteen sixteenths of the limit, the
+///   largest owner's oldest producers are [dropped][DroppedProducers] even within their window. The
+///   last sixteenth stays free, so that smaller owners are always admitted.
+/// - While no owner is [large][#LARGE_OWNER_DIVISOR], all owners together take the place of the
+///   largest.
+/// - Ids without a tag whose writer is not known count for the [UntaggedIdWriter], if there is one.
 /// - A producer with an open transaction is never evicted. Leaders admit new transactions by a
 ///   second [FairShare], of three quarters of the limit.
 ///
@@ -40,15 +44,18 @@ public final class ProducerStateBudget {
     /// The name of the resource in a [ResourceUsage].
     public static final String RESOURCE = "producer-state";
 
-    /// The estimated heap usage of one producer in one partition, with five batches.
-    public static final int PRODUCER_BYTES = 512;
+    /// The estimated heap usage of a producer that has an open transaction in a partition. Other
+    /// producers count with their [encoded size][ProducerEntryCodec].
+    public static final int OPEN_TRANSACTION_BYTES = 384;
 
-    /// The same for a producer that has an open transaction.
-    public static final int OPEN_TRANSACTION_BYTES = 768;
+    /// The estimated heap usage of the accounting for one owner tag in one partition.
+    static final int HOLDING_BYTES = 160;
 
-    /// The time without a write after which a producer is idle, in milliseconds. It is the default
-    /// `delivery.timeout.ms`, after which a producer no longer retries.
-    public static final long MIN_IDLE_MS = 120_000;
+    /// The same for one owner tag on the node.
+    private static final int ACCOUNT_BYTES = 384;
+
+    /// The typical size of a producer with one batch.
+    private static final int NEW_PRODUCER_BYTES = 28;
 
     /// An owner is large if it holds more than the limit divided by this. Among many small owners,
     /// the largest may be the only one whose producers are still in use.
@@ -59,75 +66,62 @@ public final class ProducerStateBudget {
     /// [#evictIdle] lets the largest owner grow by the limit divided by this.
     private static final int HEADROOM_DIVISOR = 12;
 
-    /// What one producer of one partition is charged.
+    /// What one partition's producers with one tag are charged.
     ///
-    /// @param activeMs the time of its last write when it was charged; it may have written since
-    /// @param lastAppendMs like `activeMs`, but never estimated from a batch's timestamp
-    /// @param serial identifies the charge, and orders those with equal times
-    record Charge(
-            ProducerTable table,
-            long producerId,
-            int tag,
-            long activeMs,
-            long lastAppendMs,
-            boolean hasOpenTransaction,
-            long serial) {}
+    /// @param evictableBytes the memory of those without an open transaction
+    /// @param openCount the number of the others
+    record Charge(long evictableBytes, int openCount) {
+        static final Charge NONE = new Charge(0, 0);
 
-    private static final Comparator<Charge> LEAST_RECENT_FIRST =
-            Comparator.comparingLong(Charge::activeMs).thenComparingLong(Charge::serial);
+        long openBytes() {
+            return (long) openCount * OPEN_TRANSACTION_BYTES;
+        }
+
+        long bytes() {
+            return equals(NONE) ? 0 : HOLDING_BYTES + evictableBytes + openBytes();
+        }
+    }
 
     /// The producers with one tag.
     private static final class Account {
-        final ResourceOwner placeholder;
-        final TreeSet<Charge> evictable = new TreeSet<>(LEAST_RECENT_FIRST);
+        final int tag;
         long bytes;
+        long evictableBytes;
 
-        /// Absent until a client with this tag starts a producer or a transaction on this node.
+        /// The [placeholder][ProducerOwner#placeholder] whose share the account counts for.
+        ResourceOwner payer;
+
+        /// Absent until a client with the payer's tag starts a producer on this node.
         @Nullable ResourceOwner name;
 
         Account(int tag) {
-            this.placeholder = ProducerOwner.placeholder(tag);
-        }
-    }
-
-    /// A user with one account, or an address with one for each tag of its client ids.
-    private static final class Owner {
-        final int tag;
-        final Map<Integer, Account> accounts = new TreeMap<>();
-        long bytes;
-        int evictableCount;
-
-        Owner(int tag) {
             this.tag = tag;
+            this.payer = ProducerOwner.placeholder(tag);
         }
     }
+
+    private record SizedTable(ProducerTable table, long bytes) {}
 
     private final FairShare producers;
     private final FairShare transactions;
-    private final long evictionBytes;
-    private final Map<Integer, Owner> owners = new HashMap<>();
+    private final Map<Integer, Account> accounts = new HashMap<>();
+    private final Set<ProducerTable> tables = new LinkedHashSet<>();
+    private final UntaggedIdWriter untaggedIdWriter = new UntaggedIdWriter();
 
-    /// The owners that have a producer without an open transaction, the largest first.
-    private final TreeSet<Owner> evictableOwners =
-            new TreeSet<>(
-                    Comparator.<Owner>comparingLong(owner -> -owner.bytes)
-                            .thenComparingInt(owner -> owner.tag));
+    /// The tags whose new producers were refused since the last check for idle producers.
+    private final Set<Integer> refusedTags = new HashSet<>();
 
-    /// The accounts that have such a producer, by their least recently active one.
-    private final TreeSet<Account> evictableAccounts =
-            new TreeSet<>(
-                    Comparator.comparing(
-                            (Account account) -> account.evictable.first(), LEAST_RECENT_FIRST));
+    /// Held by the thread that removes an excess. It is taken before the lock of a table.
+    private final Object excessLock = new Object();
 
-    private long lastSerial;
-    private volatile boolean mustEvict;
+    private long evictableBytes;
+    private volatile boolean hasExcess;
     private volatile long lastIdleCheckMs;
 
     /// @param limitBytes the limit for the node; at least [#OPEN_TRANSACTION_BYTES]
     public ProducerStateBudget(long limitBytes) {
         this.producers = new FairShare(limitBytes);
         this.transactions = new FairShare(limitBytes / 4 * 3);
-        this.evictionBytes = limitBytes - limitBytes / 16;
     }
 
     /// Returns the estimated heap usage of all producers.
@@ -169,7 +163,7 @@ public final class ProducerStateBudget {
             return placeholder;
         }
         int tag = ProducerOwner.tagOfPlaceholder(placeholder);
-        var name = recordedName(tag, !placeholder.clientId().isEmpty());
+        var name = recordedName(placeholder);
         if (name != null || placeholder.kind() != ResourceOwner.Kind.USER) {
             return name == null ? placeholder : name;
         }
@@ -181,20 +175,24 @@ public final class ProducerStateBudget {
                 .orElse(placeholder);
     }
 
-    private synchronized @Nullable ResourceOwner recordedName(int tag, boolean isClientId) {
-        if (isClientId) {
-            var account = account(tag);
-            return account == null ? null : account.name;
-        }
-        var owner = owners.get(tag);
-        if (owner != null) {
-            for (var account : owner.accounts.values()) {
-                if (account.name != null) {
-                    return account.name.withoutClientId();
-                }
+    private synchronized @Nullable ResourceOwner recordedName(ResourceOwner placeholder) {
+        for (var account : accounts.values()) {
+            if (account.name != null && account.payer.equals(placeholder)) {
+                return account.name;
+            }
+            if (account.name != null && account.payer.withoutClientId().equals(placeholder)) {
+                return account.name.withoutClientId();
             }
         }
         return null;
+    }
+
+    /// Notes the name that belongs to the writer's tag.
+    synchronized void recordName(ProducerOwner writer) {
+        var account = accounts.get(writer.tag());
+        if (account != null && writer.tag() != ProducerOwner.NO_TAG) {
+            account.name = writer.owner();
+        }
     }
 
     /// Returns whether a leader may start one more transaction of the writer.
@@ -206,186 +204,193 @@ public final class ProducerStateBudget {
     /// if that helps. The caller must not hold the lock of a table.
     ///
     /// @param nowMs the wall-clock time
-    boolean admitProducer(ProducerOwner writer, long nowMs) {
+    boolean admitProducer(ProducerOwner writer, long producerId, long nowMs) {
         var placeholder = ProducerOwner.placeholder(writer.tag());
-        while (true) {
-            Charge idle;
-            synchronized (this) {
-                var own = account(writer.tag());
-                if (own != null) {
-                    own.name = writer.owner();
-                }
-                if (producers.admits(placeholder, PRODUCER_BYTES)) {
-                    return true;
-                }
-                idle = nextIdle(nowMs);
-                idle = idle == null ? oldestIfIdle(own, nowMs) : idle;
+        synchronized (this) {
+            recordName(writer);
+            if (ProducerOwner.tagOf(producerId) == ProducerOwner.NO_TAG) {
+                untaggedIdWriter.onNewProducer(writer, producerId, nowMs);
+                assignUntagged(nowMs);
             }
-            if (idle == null) {
-                return false;
+            if (producers.admits(placeholder, NEW_PRODUCER_BYTES)) {
+                return true;
             }
-            idle.table().evict(idle);
-        }
-    }
-
-    /// Returns an expired producer of any owner, or else an idle one of the [#nextAccount].
-    private @Nullable Charge nextIdle(long nowMs) {
-        if (evictableAccounts.isEmpty()) {
-            return null;
-        }
-        var oldest = evictableAccounts.first().evictable.first();
-        return nowMs - oldest.lastAppendMs() >= ProducerStates.EXPIRATION_MS
-                ? oldest
-                : oldestIfIdle(nextAccount(), nowMs);
-    }
-
-    private static @Nullable Charge oldestIfIdle(@Nullable Account account, long nowMs) {
-        if (account == null || account.evictable.isEmpty()) {
-            return null;
-        }
-        var oldest = account.evictable.first();
-        // A time far in the future is from before the clock was set back.
-        boolean isIdle =
-                oldest.activeMs() <= nowMs - MIN_IDLE_MS || oldest.activeMs() > nowMs + MIN_IDLE_MS;
-        return isIdle ? oldest : null;
-    }
-
-    /// Evicts producers of any partition until the usage is within the limit, or only open
-    /// transactions remain. The caller must not hold the lock of a table.
-    public void evictExcess() {
-        while (mustEvict) {
-            Charge oldest;
-            synchronized (this) {
-                var next = mustEvict ? nextAccount() : null;
-                if (next == null) {
-                    return;
-                }
-                oldest = next.evictable.first();
+            refusedTags.add(writer.tag());
+            var untagged = accounts.get(ProducerOwner.NO_TAG);
+            if (untagged != null && untagged.payer.equals(placeholder)) {
+                refusedTags.add(ProducerOwner.NO_TAG);
             }
-            oldest.table().evict(oldest);
+        }
+        evictIdle(nowMs);
+        synchronized (this) {
+            return producers.admits(placeholder, NEW_PRODUCER_BYTES);
         }
     }
 
-    /// Evicts idle producers of the largest owner while it is close to its share. Does nothing if
-    /// it has run within the last second, unless [#evictExcess] would evict producers that may be
-    /// in use. The caller must not hold the lock of a table.
+    /// Lets the account of untagged ids count for their main writer, while that account is large.
+    private void assignUntagged(long nowMs) {
+        var account = accounts.get(ProducerOwner.NO_TAG);
+        if (account == null) {
+            return;
+        }
+        var writer = isLarge(account.bytes) ? untaggedIdWriter.get(nowMs) : ProducerOwner.UNKNOWN;
+        producers.add(account.payer, -account.bytes);
+        account.payer = ProducerOwner.placeholder(writer.tag());
+        account.name = writer.owner();
+        producers.add(account.payer, account.bytes);
+    }
+
+    private boolean isLarge(long bytes) {
+        return bytes > limitBytes() / LARGE_OWNER_DIVISOR;
+    }
+
+    /// Evicts idle producers of the largest owner if it is close to its share, and of the owners
+    /// that were refused. Does nothing if it has run within the last second. The caller must not
+    /// hold the lock of a table.
     ///
     /// @param nowMs the wall-clock time
     public void evictIdle(long nowMs) {
-        if (!mustEvict && Math.abs(nowMs - lastIdleCheckMs) < IDLE_CHECK_INTERVAL_MS) {
+        if (Math.abs(nowMs - lastIdleCheckMs) < IDLE_CHECK_INTERVAL_MS) {
             return;
         }
-        lastIdleCheckMs = nowMs;
-        while (true) {
-            Charge idle;
-            synchronized (this) {
-                var largest = largestAccount();
-                if (largest == null
-                        || producers.admits(largest.placeholder, limitBytes() / HEADROOM_DIVISOR)) {
-                    return;
-                }
-                idle = nextIdle(nowMs);
-            }
-            if (idle == null) {
+        Set<Integer> refused;
+        IntPredicate owners;
+        List<ProducerTable> all;
+        synchronized (this) {
+            lastIdleCheckMs = nowMs;
+            assignUntagged(nowMs);
+            refused = Set.copyOf(refusedTags);
+            refusedTags.clear();
+            var largest = producers.used() > limitBytes() / 2 ? largestAccount() : null;
+            if (largest != null
+                    && !producers.admits(largest.payer, limitBytes() / HEADROOM_DIVISOR)) {
+                owners = selectionFor(largest).or(refused::contains);
+            } else if (refused.isEmpty()) {
                 return;
+            } else {
+                owners = refused::contains;
             }
-            idle.table().evict(idle);
+            all = List.copyOf(tables);
+        }
+        boolean hasEvicted = false;
+        for (var table : all) {
+            hasEvicted |= table.evictIdle(owners, nowMs);
+        }
+        if (!hasEvicted && !refused.isEmpty()) {
+            for (var table : all) {
+                // Untagged producers may belong to others, who would have to wait if dropped.
+                var _ =
+                        table.dropProbablyIdle(
+                                tag -> tag != ProducerOwner.NO_TAG && refused.contains(tag), nowMs);
+            }
         }
     }
 
-    /// Returns the account that loses a producer next: the largest if its owner is large, and
-    /// otherwise the one with the least recently active producer.
-    private @Nullable Account nextAccount() {
-        if (evictableOwners.isEmpty()) {
-            return null;
+    /// Removes producers of any partition until the usage is within the limit, or only open
+    /// transactions remain. The caller must not hold the lock of a table.
+    ///
+    /// @param nowMs the wall-clock time
+    public void evictExcess(long nowMs) {
+        if (!hasExcess) {
+            return;
         }
-        return evictableOwners.first().bytes > limitBytes() / LARGE_OWNER_DIVISOR
-                ? largestAccount()
-                : evictableAccounts.first();
+        synchronized (excessLock) {
+            boolean hasRemoved = hasExcess;
+            while (hasRemoved && isAboveTarget()) {
+                hasRemoved = removeFromLargestOwner(nowMs);
+            }
+        }
+    }
+
+    /// The target is below the usage at which an excess begins, so that passes are rare.
+    private synchronized boolean isAboveTarget() {
+        return producers.used() > limitBytes() - limitBytes() / 32 * 3;
+    }
+
+    private boolean removeFromLargestOwner(long nowMs) {
+        IntPredicate owners;
+        List<ProducerTable> all;
+        synchronized (this) {
+            var largest = largestAccount();
+            if (largest == null) {
+                return false;
+            }
+            owners = selectionFor(largest);
+            all = List.copyOf(tables);
+        }
+        var sized =
+                all.stream()
+                        .map(table -> new SizedTable(table, table.evictableBytes(owners)))
+                        .sorted(Comparator.comparingLong(SizedTable::bytes).reversed())
+                        .toList();
+        // Partitions with few of these producers are spared, because a tag may be shared.
+        var large =
+                sized.stream()
+                        .filter(it -> it.bytes() >= sized.getFirst().bytes() / LARGE_OWNER_DIVISOR)
+                        .map(SizedTable::table)
+                        .toList();
+        return removeToTarget(all, table -> table.evictIdle(owners, nowMs))
+                || removeToTarget(large, table -> table.dropProbablyIdle(owners, nowMs))
+                || removeToTarget(large, table -> table.dropOldest(owners, nowMs));
+    }
+
+    /// Applies a removal to one table after the other, and returns whether it had any effect.
+    private boolean removeToTarget(List<ProducerTable> order, Predicate<ProducerTable> removal) {
+        boolean hasRemoved = false;
+        for (var table : order) {
+            if (isAboveTarget()) {
+                hasRemoved |= removal.test(table);
+            }
+        }
+        return hasRemoved;
+    }
+
+    /// Selects the account's tag if its owner is large, and otherwise all tags.
+    private IntPredicate selectionFor(Account largest) {
+        int largestTag = largest.tag;
+        return isLarge(ownerBytes(largest)) ? tag -> tag == largestTag : _ -> true;
     }
 
     /// Returns the largest account of the largest owner, among those with something to evict.
     private @Nullable Account largestAccount() {
-        if (evictableOwners.isEmpty()) {
-            return null;
-        }
-        Account largest = null;
-        for (var account : evictableOwners.first().accounts.values()) {
-            if (!account.evictable.isEmpty()
-                    && (largest == null || account.bytes > largest.bytes)) {
-                largest = account;
-            }
-        }
-        return largest;
+        return accounts.values().stream()
+                .filter(account -> account.evictableBytes > 0)
+                .max(
+                        Comparator.comparingLong(this::ownerBytes)
+                                .thenComparingLong(account -> account.bytes)
+                                .thenComparingInt(account -> account.tag))
+                .orElse(null);
     }
 
-    private @Nullable Account account(int tag) {
-        var owner = owners.get(ProducerOwner.withoutClientId(tag));
-        return owner == null ? null : owner.accounts.get(tag);
+    private long ownerBytes(Account account) {
+        return producers.usedBy(account.payer.withoutClientId());
     }
 
-    /// Charges an entry, and releases its previous charge. The caller holds the table's lock.
-    synchronized Charge charge(
-            ProducerTable table, ProducerEntry entry, int tag, ProducerOwner writer) {
-        var charge =
-                new Charge(
-                        table,
-                        entry.producerId,
-                        tag,
-                        entry.activeMs,
-                        entry.lastAppendMs,
-                        entry.hasOpenTransaction,
-                        ++lastSerial);
-        var account = update(charge, 1);
-        if (writer.tag() == tag) {
-            account.name = writer.owner();
-        }
-        if (entry.charge != null) {
-            release(entry.charge);
-        }
-        return charge;
+    synchronized void add(ProducerTable table) {
+        tables.add(table);
     }
 
-    synchronized void release(Charge charge) {
-        var _ = update(charge, -1);
+    synchronized void remove(ProducerTable table) {
+        tables.remove(table);
     }
 
-    /// @param sign 1 to add the charge, or -1 to remove it
-    private Account update(Charge charge, int sign) {
-        var owner = owners.computeIfAbsent(ProducerOwner.withoutClientId(charge.tag()), Owner::new);
-        var account = owner.accounts.computeIfAbsent(charge.tag(), Account::new);
-        long bytes =
-                (long) sign
-                        * (charge.hasOpenTransaction() ? OPEN_TRANSACTION_BYTES : PRODUCER_BYTES);
-        evictableOwners.remove(owner);
-        if (!account.evictable.isEmpty()) {
-            evictableAccounts.remove(account);
+    /// Replaces a table's charge for one tag. The caller holds the table's lock.
+    synchronized void update(int tag, Charge before, Charge after) {
+        var account = accounts.computeIfAbsent(tag, Account::new);
+        long change = after.bytes() - before.bytes() + (account.bytes == 0 ? ACCOUNT_BYTES : 0);
+        if (account.bytes + change == ACCOUNT_BYTES) {
+            change -= ACCOUNT_BYTES;
+            accounts.remove(tag);
         }
-        owner.bytes += bytes;
-        account.bytes += bytes;
-        producers.add(account.placeholder, bytes);
-        if (charge.hasOpenTransaction()) {
-            transactions.add(account.placeholder, bytes);
-        } else if (sign > 0) {
-            account.evictable.add(charge);
-            owner.evictableCount++;
-        } else {
-            account.evictable.remove(charge);
-            owner.evictableCount--;
+        account.bytes += change;
+        producers.add(account.payer, change);
+        if (after.openCount() != before.openCount()) {
+            transactions.add(
+                    tag == ProducerOwner.NO_TAG ? ResourceOwner.UNKNOWN : account.payer,
+                    after.openBytes() - before.openBytes());
         }
-        if (owner.evictableCount > 0) {
-            evictableOwners.add(owner);
-        }
-        if (!account.evictable.isEmpty()) {
-            evictableAccounts.add(account);
-        }
-        if (account.bytes == 0) {
-            owner.accounts.remove(charge.tag());
-        }
-        if (owner.bytes == 0) {
-            owners.remove(owner.tag);
-        }
-        mustEvict = producers.used() > evictionBytes && !evictableOwners.isEmpty();
-        return account;
+        account.evictableBytes += after.evictableBytes() - before.evictableBytes();
+        evictableBytes += after.evictableBytes() - before.evictableBytes();
+        hasExcess = producers.used() > limitBytes() - limitBytes() / 16 && evictableBytes > 0;
     }
 }

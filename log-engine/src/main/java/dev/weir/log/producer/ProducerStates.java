@@ -10,26 +10,29 @@ import org.jspecify.annotations.Nullable;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Consumer;
+import java.util.PriorityQueue;
 import java.util.function.LongPredicate;
+import java.util.stream.LongStream;
 
 /// Tracks the epoch and the last five batches of each idempotent producer of a partition, to detect
 /// duplicates and sequence gaps, and the partition's open and aborted transactions. It corresponds
 /// to Kafka's `ProducerStateManager`.
 ///
-/// The rules follow KIP-98, and KAFKA-19880 for the first batch:
-/// - A new producer, and each new epoch of a producer, must start at sequence 0.
+/// The rules follow KIP-98:
+/// - Each new epoch of a producer must start at sequence 0. For an unknown producer that does not,
+///   the caller decides.
 /// - Within an epoch, sequences are consecutive and wrap from [Integer#MAX_VALUE] to 0.
 /// - A batch with the same epoch, base sequence and last sequence as one of the last five is a
 ///   duplicate. A producer has at most five batches in flight, so every retry is recognized.
-/// - A producer's state expires after 24 hours without an append. Above [#maxProducers], the
-///   longest idle producers are evicted, first those of a large [owner][ProducerOwner]. A producer
-///   with an open transaction does not expire, is not evicted and does not count toward that limit.
-/// - While the state is [attached][#attach], the node's budget may evict producers too.
+/// - A producer's state expires after 24 hours without an append. Above [#maxProducers], idle
+///   producers of large [owners][ProducerOwner] are evicted. A producer with an open transaction
+///   does not expire, is not evicted and does not count toward that limit.
+/// - While the state is [attached][#attach], the node's budget may remove producers too.
+/// - No removal lets a retry pass as a new batch within the [#RETRY_WINDOW_MS].
 /// - Unlike in Kafka, the state of a transactional producer does not expire between transactions
 ///   either. A legacy client keeps its epoch, so only its sequences keep a delayed copy of a batch
 ///   out of a later transaction, and the wall clock can jump while that copy is in flight.
@@ -49,21 +52,28 @@ public final class ProducerStates {
     /// The time after which an idle producer's state expires, in milliseconds (24 hours).
     public static final long EXPIRATION_MS = 24L * 60 * 60 * 1000;
 
-    /// The default maximum number of producers tracked per partition.
+    /// The time after a producer's last write during which a retry is never stored twice, however
+    /// short memory is, in milliseconds (15 minutes). A producer is *idle* after that time.
+    public static final long RETRY_WINDOW_MS = 15 * 60 * 1000;
+
+    /// Eviction starts when a producer has been idle for this long, so that one pass evicts many.
+    public static final long EVICTION_DELAY_MS = 30_000;
+
+    /// The default number of producers above which a partition evicts idle ones.
     public static final int DEFAULT_MAX_PRODUCERS = 10_000;
 
     private static final String SNAPSHOT_KIND = "PROD";
     private static final int PLAIN_VERSION = 1;
     private static final int TRANSACTIONS_VERSION = 2;
+    private static final int PACKED_VERSION = 3;
     private static final int HEADER_BYTES = Long.BYTES + Integer.BYTES;
     private static final int PRODUCER_BYTES = 2 * Long.BYTES + Short.BYTES + Byte.BYTES;
     private static final int BATCH_BYTES = 2 * Integer.BYTES + 3 * Long.BYTES;
 
-    /// Selecting producers to evict takes a pass over all of them, so one pass also evicts this
-    /// fraction of the limit in advance.
-    private static final int EVICTION_DIVISOR = 128;
+    /// A snapshot of more producers has the packed version, which is a quarter of the size.
+    private static final int MAX_UNPACKED_PRODUCERS = 2 * DEFAULT_MAX_PRODUCERS;
 
-    private final ProducerTable states = new ProducerTable();
+    private final ProducerTable states;
     private final int maxProducers;
     private long mapEndOffset;
 
@@ -72,10 +82,14 @@ public final class ProducerStates {
 
     /// Creates an empty state.
     ///
-    /// @param maxProducers the maximum number of producers to track, at least 1
+    /// @param maxProducers the number of producers above which idle ones are evicted, at least 1
     /// @param mapEndOffset the offset from which batches will be applied, normally the log start
     ///   offset
     public ProducerStates(int maxProducers, long mapEndOffset) {
+        this(maxProducers, mapEndOffset, new ProducerTable());
+    }
+
+    private ProducerStates(int maxProducers, long mapEndOffset, ProducerTable states) {
         if (maxProducers < 1 || mapEndOffset < 0) {
             throw new IllegalArgumentException(
                     "maxProducers "
@@ -84,6 +98,7 @@ public final class ProducerStates {
                             + mapEndOffset
                             + " must not be negative");
         }
+        this.states = states;
         this.maxProducers = maxProducers;
         this.mapEndOffset = mapEndOffset;
     }
@@ -93,7 +108,7 @@ public final class ProducerStates {
         return mapEndOffset;
     }
 
-    /// Returns the maximum number of producers that are tracked.
+    /// Returns the number of producers above which idle ones are evicted.
     public int maxProducers() {
         return maxProducers;
     }
@@ -112,35 +127,51 @@ public final class ProducerStates {
                     "invalid producer batch: producer id %d, epoch %d, base sequence %d, record count %d"
                             .formatted(producerId, producerEpoch, baseSequence, recordCount));
         }
-        var state = unexpiredState(producerId, nowMs);
-        if (state.isEmpty()) {
+        var state = unexpiredState(producerId, nowMs).orElse(null);
+        if ((state == null || isBeforeTrackedBatches(state, producerEpoch, baseSequence))
+                && states.mayHaveDropped(producerId, producerEpoch, nowMs)) {
+            return new SequenceCheck.Unverifiable();
+        }
+        if (state == null) {
             return baseSequence == 0
                     ? new SequenceCheck.InOrder()
                     : new SequenceCheck.UnknownProducer();
         }
-        return check(state.get(), producerEpoch, baseSequence, recordCount);
+        return check(state, producerEpoch, baseSequence, recordCount);
+    }
+
+    /// A follower that has dropped a producer knows only the batches that it has received since. A
+    /// client would resend an earlier one under a new epoch if it were rejected as out of order.
+    private static boolean isBeforeTrackedBatches(ProducerEntry state, short epoch, int sequence) {
+        var batches = state.batches();
+        return epoch == state.epoch()
+                && !batches.isEmpty()
+                && batches.size() < MAX_BATCHES
+                && (batches.getFirst().baseSequence() - sequence) << 1 > 0;
     }
 
     private static SequenceCheck check(
             ProducerEntry state, short producerEpoch, int baseSequence, int recordCount) {
-        if (producerEpoch < state.epoch) {
-            return new SequenceCheck.FencedEpoch(state.epoch);
+        if (producerEpoch < state.epoch()) {
+            return new SequenceCheck.FencedEpoch(state.epoch());
         }
-        if (producerEpoch > state.epoch) {
+        if (producerEpoch > state.epoch()) {
             return baseSequence == 0
                     ? new SequenceCheck.InOrder()
                     : new SequenceCheck.OutOfOrder(0);
         }
         var lastSequence = ProducerBatchMetadata.sequenceAfter(baseSequence, recordCount - 1);
-        for (var batch : state.batches) {
+        for (var batch : state.batches()) {
             if (batch.baseSequence() == baseSequence && batch.lastSequence() == lastSequence) {
                 return new SequenceCheck.Duplicate(
                         batch.baseOffset(), batch.lastOffset(), batch.timestampMs());
             }
         }
-        var last = state.batches.peekLast();
         var expected =
-                last == null ? 0 : ProducerBatchMetadata.sequenceAfter(last.lastSequence(), 1);
+                state.batches().isEmpty()
+                        ? 0
+                        : ProducerBatchMetadata.sequenceAfter(
+                                state.batches().getLast().lastSequence(), 1);
         return baseSequence == expected
                 ? new SequenceCheck.InOrder()
                 : new SequenceCheck.OutOfOrder(expected);
@@ -154,30 +185,31 @@ public final class ProducerStates {
     ///   this time
     public void append(
             long producerId, short producerEpoch, ProducerBatchMetadata batch, long nowMs) {
-        advanceTo(batch.lastOffset() + 1);
-        var state = states.get(producerId);
-        if (state == null || state.epoch != producerEpoch || isExpired(producerId, state, nowMs)) {
-            state = new ProducerEntry(producerId, producerEpoch);
-        }
-        if (state.batches.size() == MAX_BATCHES) {
-            state.batches.removeFirst();
-        }
-        state.batches.addLast(batch);
-        state.lastAppendMs = nowMs;
-        put(state);
-        evict();
+        append(unexpiredState(producerId, nowMs), producerId, producerEpoch, batch, nowMs);
     }
 
     /// Like [#append], for a transactional batch. Opens a transaction unless the producer has one.
     public void appendTransactional(
             long producerId, short producerEpoch, ProducerBatchMetadata batch, long nowMs) {
-        if (transactions().openTransaction(producerId) == null
-                && unexpiredState(producerId, nowMs).isEmpty()) {
-            // The open transaction must not bring an expired state back.
-            states.remove(producerId);
-        }
+        // Read first, because the open transaction must not bring an expired state back.
+        var previous = unexpiredState(producerId, nowMs);
         transactions().onBatch(producerId, producerEpoch, batch.baseOffset());
-        append(producerId, producerEpoch, batch, nowMs);
+        append(previous, producerId, producerEpoch, batch, nowMs);
+    }
+
+    private void append(
+            Optional<ProducerEntry> previous,
+            long producerId,
+            short epoch,
+            ProducerBatchMetadata batch,
+            long nowMs) {
+        advanceTo(batch.lastOffset() + 1);
+        var state =
+                previous.isPresent() && previous.get().epoch() == epoch
+                        ? previous.get()
+                        : ProducerEntry.of(producerId, epoch, List.of(), nowMs, -1);
+        states.put(state.withBatch(producerId, batch, nowMs, hasOpenTransaction(producerId)));
+        states.trim(maxProducers, nowMs);
     }
 
     /// Applies a marker that is in the log. It ends the producer's open transaction, if there is
@@ -185,28 +217,24 @@ public final class ProducerStates {
     public void appendMarker(EndMarker marker, long offset, long nowMs) {
         advanceTo(offset + 1);
         var state = unexpiredState(marker.producerId(), nowMs).orElse(null);
-        if (state == null || state.epoch < marker.epoch()) {
-            state = new ProducerEntry(marker.producerId(), marker.epoch());
-            state.markerOffset = offset;
+        if (state == null || state.epoch() < marker.epoch()) {
+            state = ProducerEntry.of(marker.producerId(), marker.epoch(), List.of(), nowMs, offset);
         }
-        state.lastAppendMs = nowMs;
         transactions().onMarker(marker, offset);
-        put(state);
-        evict();
+        states.put(state.withTransaction(false, nowMs));
+        states.trim(maxProducers, nowMs);
     }
 
-    private void put(ProducerEntry state) {
-        states.put(
-                state,
-                transactions != null && transactions.openTransaction(state.producerId) != null);
+    private boolean hasOpenTransaction(long producerId) {
+        return transactions != null && transactions.openTransaction(producerId) != null;
     }
 
-    /// Charges the producers to a node's budget until [#detach]. From now on, [#charge] must follow
-    /// every append, and any thread may evict producers that have no open transaction.
+    /// Charges the producers to a node's budget until [#detach]. From now on, [#setOrigin] must
+    /// follow every append, and any thread may remove producers that have no open transaction.
     ///
-    /// @param onShrunk called on the evicting thread after many evictions, with a test for the
-    ///   producer ids that remain, so that copies of this state can shrink too; must not block
-    public void attach(ProducerStateBudget budget, Consumer<LongPredicate> onShrunk) {
+    /// @param onShrunk called on the removing thread after many removals, so that copies of this
+    ///   state can [shrink][#retainedIn] too; must not block
+    public void attach(ProducerStateBudget budget, Runnable onShrunk) {
         states.attach(budget, onShrunk);
     }
 
@@ -215,12 +243,13 @@ public final class ProducerStates {
         states.detach();
     }
 
-    /// Charges a producer whose batch or marker has just been applied.
+    /// Notes the origin of a producer's batch or marker that has just been applied.
     ///
-    /// @param writer the client that sent the batch; if unknown, the id determines the owner
-    /// @param activeMs the wall-clock time at which the producer sent the batch
-    public void charge(long producerId, ProducerOwner writer, long activeMs) {
-        states.charge(producerId, writer, activeMs);
+    /// @param writer the client that sent the batch, which is charged for the producer; if unknown,
+    ///   the id determines the owner
+    /// @param isLive whether the producer has sent the batch just now
+    public void setOrigin(long producerId, ProducerOwner writer, boolean isLive) {
+        states.setOrigin(producerId, writer, isLive);
     }
 
     /// Returns whether the budget allows the leader to append a batch. It always does for a known
@@ -238,7 +267,7 @@ public final class ProducerStates {
                 && !budget.admitsTransaction(writer)) {
             return false;
         }
-        return contains(producerId) || budget.admitProducer(writer, nowMs);
+        return contains(producerId) || budget.admitProducer(writer, producerId, nowMs);
     }
 
     /// Returns whether the producer has a state, even an expired one.
@@ -246,13 +275,18 @@ public final class ProducerStates {
         return states.get(producerId) != null;
     }
 
-    /// Removes the producers that are not selected, except for those with an open transaction.
-    public void retain(LongPredicate isRetained) {
-        for (var state : states.entries()) {
-            if (!isRetained.test(state.producerId) && openTransaction(state.producerId).isEmpty()) {
-                states.remove(state.producerId);
-            }
-        }
+    /// Returns the number of producers that have a state, even an expired one.
+    public int size() {
+        return states.size();
+    }
+
+    /// Returns this earlier state without the producers that have been removed from `current`.
+    /// Neither this state nor the result may be modified afterwards. Thread-safe.
+    public ProducerStates retainedIn(ProducerStates current) {
+        var result = new ProducerStates(maxProducers, mapEndOffset, states.copy());
+        result.transactions = transactions;
+        result.states.retain(current.states);
+        return result;
     }
 
     private TransactionStates transactions() {
@@ -340,36 +374,52 @@ public final class ProducerStates {
         mapEndOffset = endOffset;
     }
 
-    /// Returns the producers that have an open transaction or have appended in the last 24 hours,
-    /// least recently appended first.
+    /// Returns the producers that have an open transaction, and the last [#DEFAULT_MAX_PRODUCERS]
+    /// others that have appended in the last 24 hours, least recently appended first.
     public List<ActiveProducer> active(long nowMs) {
-        var active = new ArrayList<ActiveProducer>();
-        for (var state : states.entries()) {
-            if (!isIdle(state.producerId, state, nowMs)) {
-                var last = state.batches.peekLast();
-                active.add(
-                        new ActiveProducer(
-                                state.producerId,
-                                state.epoch,
-                                last == null ? -1 : last.lastSequence(),
-                                last == null ? state.lastAppendMs : last.timestampMs(),
-                                openTransaction(state.producerId)
-                                        .map(OpenTransaction::firstOffset)
-                                        .orElse(-1L)));
-            }
-        }
-        return active;
+        var order =
+                Comparator.comparingLong(ProducerEntry::lastAppendMs)
+                        .thenComparingLong(ProducerEntry::lastOffset);
+        var selected = new ArrayList<ProducerEntry>();
+        var recent = new PriorityQueue<ProducerEntry>(order);
+        states.forEach(
+                state -> {
+                    if (state.hasOpenTransaction()) {
+                        selected.add(state);
+                    } else if (!isIdle(state.producerId(), state, nowMs)) {
+                        recent.add(state);
+                        if (recent.size() > DEFAULT_MAX_PRODUCERS) {
+                            recent.remove();
+                        }
+                    }
+                });
+        selected.addAll(recent);
+        return selected.stream().sorted(order).map(this::describe).toList();
     }
 
-    /// Returns the last offset of each producer's latest batch, if its epoch has one.
-    public Set<Long> lastOffsets() {
-        var offsets = new HashSet<Long>();
-        for (var state : states.entries()) {
-            if (!state.batches.isEmpty()) {
-                offsets.add(state.batches.getLast().lastOffset());
-            }
-        }
-        return offsets;
+    private ActiveProducer describe(ProducerEntry state) {
+        var last = state.batches().isEmpty() ? null : state.batches().getLast();
+        return new ActiveProducer(
+                state.producerId(),
+                state.epoch(),
+                last == null ? -1 : last.lastSequence(),
+                last == null ? state.lastAppendMs() : last.timestampMs(),
+                openTransaction(state.producerId()).map(OpenTransaction::firstOffset).orElse(-1L));
+    }
+
+    /// Returns an immutable test for the last offset of each producer's latest batch, if its epoch
+    /// has one.
+    public LongPredicate lastOffsets() {
+        var offsets = LongStream.builder();
+        states.forEach(
+                state -> {
+                    if (!state.batches().isEmpty()) {
+                        offsets.accept(state.lastOffset());
+                    }
+                });
+        long[] sorted = offsets.build().toArray();
+        Arrays.sort(sorted);
+        return offset -> Arrays.binarySearch(sorted, offset) >= 0;
     }
 
     /// Returns a copy with only the tracked batches below `offset`. This is the initial state for a
@@ -377,31 +427,24 @@ public final class ProducerStates {
     ///
     /// @param offset at most [#mapEndOffset]
     public ProducerStates snapshotAt(long offset) {
-        return copyBelow(offset, transactions == null ? null : transactions.snapshotAt(offset));
-    }
-
-    private ProducerStates copyBelow(long offset, @Nullable TransactionStates copiedTransactions) {
-        var copy = new ProducerStates(maxProducers, offset);
-        copy.transactions = copiedTransactions;
-        for (var state : states.entries()) {
-            var retained = new ProducerEntry(state.producerId, state.epoch);
-            retained.lastAppendMs = state.lastAppendMs;
-            for (var batch : state.batches) {
-                if (batch.lastOffset() < offset) {
-                    retained.batches.addLast(batch);
-                }
-            }
-            retained.markerOffset = state.markerOffset < offset ? state.markerOffset : -1;
-            if (!retained.batches.isEmpty() || retained.markerOffset >= 0) {
-                copy.put(retained);
-            }
-        }
+        var copy = new ProducerStates(maxProducers, offset, states.copy());
+        copy.transactions = transactions == null ? null : transactions.snapshotAt(offset);
+        copy.states.rewrite(
+                state -> {
+                    var retained = state.below(offset);
+                    boolean isOpen = copy.hasOpenTransaction(state.producerId());
+                    return retained.isEmpty()
+                            ? null
+                            : retained.withTransaction(isOpen, state.lastAppendMs());
+                });
         return copy;
     }
 
     /// Returns an independent copy.
     public ProducerStates copy() {
-        return copyBelow(mapEndOffset, transactions == null ? null : transactions.copy());
+        var copy = new ProducerStates(maxProducers, mapEndOffset, states.copy());
+        copy.transactions = transactions == null ? null : transactions.copy();
+        return copy;
     }
 
     /// Indicates whether the state is still complete after a truncation.
@@ -425,19 +468,22 @@ public final class ProducerStates {
             return TruncationResult.REBUILD_NEEDED;
         }
         mapEndOffset = endOffset;
-        var uncertain = false;
-        for (var state : states.entries()) {
-            if (state.batches.removeIf(batch -> batch.lastOffset() >= endOffset)
-                    && state.batches.isEmpty()) {
-                if (!uncertain) {
-                    // The copies from which the state is rebuilt must not shrink to this one.
-                    detach();
-                }
-                states.remove(state.producerId);
-                uncertain = true;
-            }
+        boolean[] losesProducer = {false};
+        states.forEach(
+                state ->
+                        losesProducer[0] |=
+                                !state.batches().isEmpty()
+                                        && state.batches().getFirst().lastOffset() >= endOffset);
+        if (losesProducer[0]) {
+            // The copies from which the state is rebuilt must not shrink to this one.
+            detach();
         }
-        return uncertain ? TruncationResult.REBUILD_NEEDED : TruncationResult.EXACT;
+        states.rewrite(
+                state -> {
+                    var retained = state.below(endOffset);
+                    return retained.isEmpty() ? null : retained;
+                });
+        return losesProducer[0] ? TruncationResult.REBUILD_NEEDED : TruncationResult.EXACT;
     }
 
     /// Encodes the state as a [ChecksummedFrame] of kind `PROD`, which can be stored or sent as is.
@@ -445,7 +491,7 @@ public final class ProducerStates {
     /// | size | field |
     /// |-----:|---|
     /// | 8 | `mapEndOffset` |
-    /// | 4 | number of producers; for each, least recently appended first: |
+    /// | 4 | number of producers; for each: |
     /// | 8 | producer ID |
     /// | 2 | producer epoch |
     /// | 8 | time of the last append, in milliseconds since the Unix epoch |
@@ -470,32 +516,45 @@ public final class ProducerStates {
     /// | 8, 8, 8, 4 | lowest first offset, last marker offset, lower bound for later first offsets, checksum |
     /// | 4 | number of aborted transactions after the chunks; for each: |
     /// | 8, 8, 8, 8 | producer ID, first offset, marker offset, lower bound for later first offsets |
+    ///
+    /// Version 3 is written only for very many producers, or while some count as dropped. It has
+    /// the first two fields, the [packed entries][ProducerEntryCodec], the [DroppedProducers], and
+    /// then the continuation of version 2 if the log has had a transaction.
     public byte[] encodeSnapshot() {
-        var entries = states.entries();
-        var bytes = HEADER_BYTES;
-        for (var state : entries) {
-            bytes += PRODUCER_BYTES + state.batches.size() * BATCH_BYTES;
+        // Another thread may remove producers meanwhile.
+        var table = states.copy();
+        boolean isPacked = table.size() > MAX_UNPACKED_PRODUCERS || table.hasDropped();
+        var bytes = HEADER_BYTES + (isPacked ? table.encodedBytes() : unpackedBytes(table));
+        var buffer =
+                ByteBuffer.allocate(
+                        bytes + (transactions == null ? 0 : transactions.encodedBytes()));
+        buffer.putLong(mapEndOffset).putInt(table.size());
+        if (isPacked) {
+            table.encode(buffer);
+        } else {
+            table.forEach(state -> encode(buffer, state));
         }
-        if (transactions != null) {
-            bytes += entries.size() * Long.BYTES + transactions.encodedBytes();
-        }
-        var buffer = ByteBuffer.allocate(bytes);
-        buffer.putLong(mapEndOffset).putInt(entries.size());
-        entries.forEach(state -> encode(buffer, state));
         if (transactions != null) {
             transactions.encode(buffer);
         }
         var version = transactions == null ? PLAIN_VERSION : TRANSACTIONS_VERSION;
-        return ChecksummedFrame.encode(SNAPSHOT_KIND, version, buffer.array());
+        return ChecksummedFrame.encode(
+                SNAPSHOT_KIND, isPacked ? PACKED_VERSION : version, buffer.array());
+    }
+
+    private int unpackedBytes(ProducerTable table) {
+        int[] bytes = {table.size() * (PRODUCER_BYTES + (transactions == null ? 0 : Long.BYTES))};
+        table.forEach(state -> bytes[0] += state.batches().size() * BATCH_BYTES);
+        return bytes[0];
     }
 
     private void encode(ByteBuffer buffer, ProducerEntry state) {
-        buffer.putLong(state.producerId).putShort(state.epoch).putLong(state.lastAppendMs);
+        buffer.putLong(state.producerId()).putShort(state.epoch()).putLong(state.lastAppendMs());
         if (transactions != null) {
-            buffer.putLong(state.markerOffset);
+            buffer.putLong(state.markerOffset());
         }
-        buffer.put((byte) state.batches.size());
-        for (var batch : state.batches) {
+        buffer.put((byte) state.batches().size());
+        for (var batch : state.batches()) {
             buffer.putInt(batch.baseSequence()).putInt(batch.lastSequence());
             buffer.putLong(batch.baseOffset()).putLong(batch.lastOffset());
             buffer.putLong(batch.timestampMs());
@@ -504,13 +563,13 @@ public final class ProducerStates {
 
     /// Decodes the result of [#encodeSnapshot].
     ///
-    /// @param maxProducers the maximum number of producers to track; those idle longest are dropped
+    /// @param maxProducers the number of producers above which later appends evict idle ones
     /// @return empty if the snapshot is corrupt or has an unsupported version, in which case the
     ///   caller rebuilds the state from an older snapshot or from the log start
     public static Optional<ProducerStates> decodeSnapshot(byte[] bytes, int maxProducers) {
-        return switch (ChecksummedFrame.decode(SNAPSHOT_KIND, TRANSACTIONS_VERSION, bytes)) {
+        return switch (ChecksummedFrame.decode(SNAPSHOT_KIND, PACKED_VERSION, bytes)) {
             case ChecksummedFrame.DecodeResult.Valid(var version, var payload) ->
-                    decode(payload, version == TRANSACTIONS_VERSION, maxProducers);
+                    decode(payload, version, maxProducers);
             case ChecksummedFrame.DecodeResult.Corrupt _,
                     ChecksummedFrame.DecodeResult.UnsupportedVersion _ ->
                     Optional.empty();
@@ -518,31 +577,48 @@ public final class ProducerStates {
     }
 
     private static Optional<ProducerStates> decode(
-            ByteBuffer payload, boolean hasTransactions, int maxProducers) {
+            ByteBuffer payload, int version, int maxProducers) {
         try {
             var result = new ProducerStates(maxProducers, payload.getLong());
-            var count = payload.getInt();
-            var entries = new ArrayList<ProducerEntry>();
-            for (var i = 0; i < count; i++) {
-                var state = new ProducerEntry(payload.getLong(), payload.getShort());
-                state.lastAppendMs = payload.getLong();
-                state.markerOffset = hasTransactions ? payload.getLong() : -1;
-                for (var remaining = payload.get(); remaining > 0; remaining--) {
-                    state.batches.addLast(decodeBatch(payload));
-                }
-                if ((state.batches.isEmpty() && state.markerOffset < 0)
-                        || state.batches.size() > MAX_BATCHES) {
+            for (int remaining = payload.getInt(); remaining > 0; remaining--) {
+                var state =
+                        version == PACKED_VERSION
+                                ? ProducerEntryCodec.decode(payload)
+                                : decodeEntry(payload, version == TRANSACTIONS_VERSION);
+                if (state.isEmpty() || state.batches().size() > MAX_BATCHES) {
                     return Optional.empty();
                 }
-                entries.add(state);
+                result.states.put(state);
             }
-            result.transactions = hasTransactions ? TransactionStates.decode(payload) : null;
-            entries.forEach(result::put);
-            result.evict();
+            if (version == PACKED_VERSION) {
+                result.states.decodeDropped(payload);
+            }
+            if (version == TRANSACTIONS_VERSION
+                    || (version == PACKED_VERSION && payload.hasRemaining())) {
+                result.transactions = TransactionStates.decode(payload);
+            }
+            for (var open : result.openTransactions()) {
+                var state = result.states.get(open.producerId());
+                if (state != null) {
+                    result.states.put(state.withTransaction(true, state.lastAppendMs()));
+                }
+            }
             return payload.hasRemaining() ? Optional.empty() : Optional.of(result);
         } catch (BufferUnderflowException | IllegalArgumentException _) {
             return Optional.empty();
         }
+    }
+
+    private static ProducerEntry decodeEntry(ByteBuffer payload, boolean hasMarkerOffset) {
+        long producerId = payload.getLong();
+        short epoch = payload.getShort();
+        long lastAppendMs = payload.getLong();
+        long markerOffset = hasMarkerOffset ? payload.getLong() : -1;
+        var batches = new ArrayList<ProducerBatchMetadata>();
+        for (int remaining = payload.get(); remaining > 0; remaining--) {
+            batches.add(decodeBatch(payload));
+        }
+        return ProducerEntry.of(producerId, epoch, batches, lastAppendMs, markerOffset);
     }
 
     private static ProducerBatchMetadata decodeBatch(ByteBuffer payload) {
@@ -552,17 +628,6 @@ public final class ProducerStates {
                 payload.getLong(),
                 payload.getLong(),
                 payload.getLong());
-    }
-
-    private void evict() {
-        int excess = states.size() - maxProducers;
-        if (excess <= 0) {
-            return;
-        }
-        excess -= transactions == null ? 0 : transactions.openCount();
-        if (excess > 0) {
-            states.shrinkBy(excess + maxProducers / EVICTION_DIVISOR);
-        }
     }
 
     private Optional<ProducerEntry> unexpiredState(long producerId, long nowMs) {
@@ -578,6 +643,6 @@ public final class ProducerStates {
     }
 
     private boolean isIdle(long producerId, ProducerEntry state, long nowMs) {
-        return nowMs - state.lastAppendMs >= EXPIRATION_MS && openTransaction(producerId).isEmpty();
+        return nowMs - state.lastAppendMs() >= EXPIRATION_MS && !hasOpenTransaction(producerId);
     }
 }

@@ -29,8 +29,11 @@ public sealed interface SequenceCheck {
     /// @param currentEpoch the producer's latest epoch in this partition
     record FencedEpoch(short currentEpoch) implements SequenceCheck {}
 
-    /// The partition has no state for the producer, and the batch does not start at sequence 0. The
-    /// state has expired, or was evicted or truncated. The producer must bump its epoch and restart
-    /// at sequence 0.
+    /// The partition has no state for the producer, and the batch does not start at sequence 0.
+    /// Either an earlier batch is missing, or the state has expired, or was evicted or truncated.
     record UnknownProducer() implements SequenceCheck {}
+
+    /// The batch may be a retry, but the producer's state may have been dropped for lack of memory.
+    /// It is not appended before the [retry window][ProducerStates#RETRY_WINDOW_MS] has ended.
+    record Unverifiable() implements SequenceCheck {}
 }

@@ -61,6 +61,16 @@ class ProducerOwnerTest {
     }
 
     @Test
+    void retaggedIdBelongsToTheNewOwnerAndIdentifiesTheSameProducer() {
+        long id = ALICE.idempotentId(7);
+
+        assertThat(BOB.retag(id)).isEqualTo(BOB.idempotentId(7));
+        assertThat(ProducerOwner.keyOf(BOB.retag(id))).isEqualTo(ProducerOwner.keyOf(id));
+        assertThat(ProducerOwner.keyOf(id)).isNotEqualTo(ProducerOwner.keyOf(7));
+        assertThat(BOB.retag(ALICE.transactionalId(FIRST_TRANSACTIONAL))).isEqualTo(-1);
+    }
+
+    @Test
     void earlierIdsAndClientsWhoseAddressChangesKeepWorking() {
         assertThat(List.of(-1L, 0L, 2_000L, 3_000_000_000_000L)).allMatch(BOB::mayWriteWith);
         var moved = new ProducerOwner(ResourceOwner.address("10.0.0.2", "app"));

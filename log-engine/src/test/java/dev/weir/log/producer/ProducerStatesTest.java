@@ -4,6 +4,7 @@ package dev.weir.log.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.log.producer.ProducerStates.TruncationResult;
 import dev.weir.log.producer.SequenceCheck.Duplicate;
 import dev.weir.log.producer.SequenceCheck.FencedEpoch;
@@ -13,7 +14,11 @@ import dev.weir.log.producer.SequenceCheck.UnknownProducer;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Random;
 
 /// Tests sequence checks, expiry, eviction, truncation and snapshots of [ProducerStates].
 class ProducerStatesTest {
@@ -138,17 +143,80 @@ class ProducerStatesTest {
     }
 
     @Test
-    void evictsLongestIdleProducerAtCapacity() {
+    void evictsOnlyIdleProducersAtCapacity() {
         var few = new ProducerStates(2, 0);
+        long later = NOW + ProducerStates.RETRY_WINDOW_MS + ProducerStates.EVICTION_DELAY_MS;
         few.append(1, EPOCH, new ProducerBatchMetadata(0, 0, 0, 0, NOW), NOW);
         few.append(2, EPOCH, new ProducerBatchMetadata(0, 0, 1, 1, NOW), NOW);
-        few.append(1, EPOCH, new ProducerBatchMetadata(1, 1, 2, 2, NOW), NOW);
-        few.check(2, EPOCH, 1, 1, NOW);
-        few.append(3, EPOCH, new ProducerBatchMetadata(0, 0, 3, 3, NOW), NOW);
+        few.append(3, EPOCH, new ProducerBatchMetadata(0, 0, 2, 2, NOW), NOW);
+        few.append(1, EPOCH, new ProducerBatchMetadata(1, 1, 3, 3, NOW), NOW + 60_000);
+        assertThat(few.check(2, EPOCH, 0, 1, NOW + 60_000)).isEqualTo(new Duplicate(1, 1, NOW));
 
-        assertThat(few.check(2, EPOCH, 1, 1, NOW)).isEqualTo(new UnknownProducer());
-        assertThat(few.check(1, EPOCH, 2, 1, NOW)).isEqualTo(new InOrder());
-        assertThat(few.check(3, EPOCH, 1, 1, NOW)).isEqualTo(new InOrder());
+        few.append(3, EPOCH, new ProducerBatchMetadata(1, 1, 4, 4, NOW), later);
+
+        assertThat(few.check(2, EPOCH, 1, 1, later)).isEqualTo(new UnknownProducer());
+        assertThat(few.check(1, EPOCH, 2, 1, later)).isEqualTo(new InOrder());
+        assertThat(few.check(3, EPOCH, 2, 1, later)).isEqualTo(new InOrder());
+    }
+
+    @Test
+    void producerContinuesUnderAnotherOwnersTag() {
+        long id = new ProducerOwner(ResourceOwner.user("old")).idempotentId(5);
+        long renamed = new ProducerOwner(ResourceOwner.user("new")).retag(id);
+        states.append(id, EPOCH, batch(0, 2), NOW);
+
+        assertThat(states.check(renamed, EPOCH, 0, 2, NOW)).isEqualTo(new Duplicate(0, 1, NOW));
+        states.append(renamed, EPOCH, batch(2, 1), NOW);
+
+        assertThat(states.check(id, EPOCH, 2, 1, NOW)).isEqualTo(new Duplicate(2, 2, NOW));
+        assertThat(states.active(NOW))
+                .extracting(ActiveProducer::producerId)
+                .containsExactly(renamed);
+    }
+
+    @Test
+    void keepsExtremeValuesOfManyProducersInAnyOrder() {
+        var random = new Random(1);
+        var batches = new HashMap<Long, List<ProducerBatchMetadata>>();
+        long[] ids = random.longs(500, 0, 1L << 51).toArray();
+        for (int i = 0; i < 3_000; i++) {
+            long id = ids[random.nextInt(ids.length)];
+            long offset = states.mapEndOffset() + random.nextLong(1L << 48);
+            int sequence = random.nextInt(Integer.MAX_VALUE);
+            var batch =
+                    new ProducerBatchMetadata(
+                            sequence,
+                            ProducerBatchMetadata.sequenceAfter(sequence, random.nextInt(1 << 30)),
+                            offset,
+                            offset + random.nextInt(Integer.MAX_VALUE),
+                            random.nextLong());
+            states.append(id, Short.MAX_VALUE, batch, NOW);
+            batches.computeIfAbsent(id, _ -> new ArrayList<>()).add(batch);
+        }
+
+        var decoded = ProducerStates.decodeSnapshot(states.encodeSnapshot(), 100).orElseThrow();
+        for (var each : List.of(states, decoded, states.snapshotAt(states.mapEndOffset()))) {
+            assertThat(each.size()).isEqualTo(batches.size());
+            batches.forEach(
+                    (id, all) -> {
+                        for (var batch : all.subList(Math.max(0, all.size() - 5), all.size())) {
+                            int span = batch.lastSequence() - batch.baseSequence();
+                            int count = (span & Integer.MAX_VALUE) + 1;
+                            assertThat(
+                                            each.check(
+                                                    id,
+                                                    Short.MAX_VALUE,
+                                                    batch.baseSequence(),
+                                                    count,
+                                                    NOW))
+                                    .isEqualTo(
+                                            new Duplicate(
+                                                    batch.baseOffset(),
+                                                    batch.lastOffset(),
+                                                    batch.timestampMs()));
+                        }
+                    });
+        }
     }
 
     @Test
@@ -204,18 +272,39 @@ class ProducerStatesTest {
     }
 
     @Test
-    void snapshotPreservesEvictionOrder() {
+    void snapshotPreservesWhichProducersAreIdle() {
         for (var producer = 20; producer > 0; producer--) {
             var end = states.mapEndOffset();
-            states.append(producer, EPOCH, new ProducerBatchMetadata(0, 0, end, end, NOW), NOW);
+            long atMs = producer > 5 ? NOW : NOW + DAY_MS / 2;
+            states.append(producer, EPOCH, new ProducerBatchMetadata(0, 0, end, end, NOW), atMs);
         }
         states.advanceTo(99);
 
         var restored = ProducerStates.decodeSnapshot(states.encodeSnapshot(), 5).orElseThrow();
-
         assertThat(restored.mapEndOffset()).isEqualTo(99);
-        assertThat(restored.check(5, EPOCH, 1, 1, NOW)).isEqualTo(new InOrder());
-        assertThat(restored.check(6, EPOCH, 1, 1, NOW)).isEqualTo(new UnknownProducer());
+        long nowMs = NOW + DAY_MS / 2;
+        restored.append(1, EPOCH, new ProducerBatchMetadata(1, 1, 99, 99, NOW), nowMs);
+
+        assertThat(restored.check(5, EPOCH, 1, 1, nowMs)).isEqualTo(new InOrder());
+        assertThat(restored.check(6, EPOCH, 1, 1, nowMs)).isEqualTo(new UnknownProducer());
+    }
+
+    @Test
+    void snapshotOfVeryManyProducersIsPacked() {
+        int count = 25_000;
+        for (int id = 0; id < count; id++) {
+            states.append(id, EPOCH, batch(0, 1), NOW);
+        }
+        states.appendTransactional(count, EPOCH, batch(0, 1), NOW);
+
+        var snapshot = states.encodeSnapshot();
+        var restored = ProducerStates.decodeSnapshot(snapshot, 100).orElseThrow();
+
+        assertThat(snapshot.length).isLessThan(25 * count);
+        assertThat(restored.encodeSnapshot()).isEqualTo(snapshot);
+        assertThat(restored.check(9, EPOCH, 0, 1, NOW)).isEqualTo(new Duplicate(9, 9, NOW));
+        assertThat(restored.openTransactions()).hasSize(1);
+        assertThat(restored.active(NOW)).hasSize(ProducerStates.DEFAULT_MAX_PRODUCERS + 1);
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.weir.record.RecordBatchFormat;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
+import java.util.stream.LongStream;
 
 /// Tests how [ProducerStates] treats transactional batches and markers.
 class ProducerTransactionsTest {
@@ -48,7 +49,7 @@ class ProducerTransactionsTest {
                     .isEqualTo(new SequenceCheck.OutOfOrder(0));
             assertThat(each.check(1, (short) 1, 0, 1, 0)).isEqualTo(new SequenceCheck.InOrder());
             assertThat(each.active(0)).containsExactly(new ActiveProducer(1, (short) 1, -1, 0, -1));
-            assertThat(each.lastOffsets()).isEmpty();
+            assertThat(LongStream.range(0, 10).filter(each.lastOffsets())).isEmpty();
         }
     }
 
@@ -71,12 +72,14 @@ class ProducerTransactionsTest {
             write(other, 0, 0);
             end(other, 1, true);
         }
+        long laterMs = 2 * ProducerStates.RETRY_WINDOW_MS;
+        states.appendMarker(new EndMarker(9, (short) 2, true), states.mapEndOffset(), laterMs);
 
         for (var each : List.of(states, decoded())) {
-            assertThat(each.active(0))
+            assertThat(each.active(laterMs))
                     .extracting(ActiveProducer::producerId)
-                    .containsExactly(1L, 8L, 9L);
-            assertThat(each.active(ProducerStates.EXPIRATION_MS))
+                    .containsExactly(1L, 9L);
+            assertThat(each.active(laterMs + ProducerStates.EXPIRATION_MS))
                     .containsExactly(new ActiveProducer(1, (short) 0, 0, 5, first));
             assertThat(each.check(1, (short) 0, 1, 1, ProducerStates.EXPIRATION_MS))
                     .isEqualTo(new SequenceCheck.InOrder());
