@@ -130,7 +130,7 @@ enum AllowedDifference {
     FIRST_SEQUENCE(
             d ->
                     d.batch().filter(batch -> batch.baseSequence() > 0).isPresent()
-                            && d.isError(Errors.NONE, Errors.UNKNOWN_PRODUCER_ID)),
+                            && d.isError(Errors.NONE, Errors.NOT_ENOUGH_REPLICAS)),
     MALFORMED_BATCH(
             d ->
                     d.weirFails(Errors.INVALID_RECORD)

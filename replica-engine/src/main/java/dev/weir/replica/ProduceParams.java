@@ -20,6 +20,8 @@ import java.util.OptionalInt;
 /// @param transactionalId the transactional id that the sender is authorized to use, or empty. It
 ///   is required for a transactional batch, and ignored otherwise
 /// @param writer the client to which the batch's producer state is charged
+/// @param allowsAnyFirstSequence whether the batch need not start at sequence 0 if the partition
+///   does not know its producer
 public record ProduceParams(
         ByteBuffer batch,
         Acks acks,
@@ -27,7 +29,8 @@ public record ProduceParams(
         long deadlineMs,
         boolean keepsOffsets,
         String transactionalId,
-        ProducerOwner writer) {
+        ProducerOwner writer,
+        boolean allowsAnyFirstSequence) {
 
     /// Creates the parameters for a batch whose client is not known.
     public ProduceParams(
@@ -44,7 +47,8 @@ public record ProduceParams(
                 deadlineMs,
                 keepsOffsets,
                 transactionalId,
-                ProducerOwner.UNKNOWN);
+                ProducerOwner.UNKNOWN,
+                false);
     }
 
     /// Creates the parameters for a batch that is not transactional.

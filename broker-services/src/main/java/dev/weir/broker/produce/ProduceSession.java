@@ -59,12 +59,24 @@ public final class ProduceSession implements AutoCloseable {
     ///   fits at the end of the log and the caller has `ALTER_CONFIGS` on the topic
     /// @param transactionalId the id that owns the producer id of a transactional batch, which the
     ///   caller must be allowed to write with; empty for other batches
+    /// @param allowsAnyFirstSequence whether the batch need not start at sequence 0 if the
+    ///   partition does not know its producer; does not apply to a forwarded batch
     public record Options(
             Acks acks,
             OptionalInt leaderEpoch,
             long deadlineMs,
             boolean keepsOffsets,
-            String transactionalId) {
+            String transactionalId,
+            boolean allowsAnyFirstSequence) {
+
+        public Options(
+                Acks acks,
+                OptionalInt leaderEpoch,
+                long deadlineMs,
+                boolean keepsOffsets,
+                String transactionalId) {
+            this(acks, leaderEpoch, deadlineMs, keepsOffsets, transactionalId, false);
+        }
 
         public Options(Acks acks, OptionalInt leaderEpoch, long deadlineMs) {
             this(acks, leaderEpoch, deadlineMs, false, "");
@@ -90,8 +102,8 @@ public final class ProduceSession implements AutoCloseable {
 
     /// Appends a batch asynchronously.
     ///
-    /// @param batch a writable buffer, from index 0 to its limit; the base offset and leader epoch
-    ///   are written in place
+    /// @param batch a writable buffer, from index 0 to its limit; the base offset, the leader
+    ///   epoch and the owner tag of the producer id are written in place
     /// @param listener receives the outcome, including every failure
     public void append(
             ResolvedTopic topic,
@@ -110,7 +122,7 @@ public final class ProduceSession implements AutoCloseable {
                 resolver.requireTransactionalId(options.transactionalId, caller);
             }
             id = topic.partition(partition);
-            requireOwnProducerId(batch);
+            useOwnProducerId(batch);
         } catch (ApiException e) {
             listener.onBytesReleased();
             listener.onRejected(e.error());
@@ -141,14 +153,21 @@ public final class ProduceSession implements AutoCloseable {
         }
     }
 
+    /// Replaces another owner's tag in the batch's producer id with the caller's. A producer keeps
+    /// its id when its user changes, and followers charge a producer to the tag that is stored.
+    ///
     /// The coordinator decides who may write a transactional batch.
-    private void requireOwnProducerId(ByteBuffer batch) {
+    private void useOwnProducerId(ByteBuffer batch) {
         if (batch.limit() < RecordBatchFormat.HEADER_BYTES) {
             return;
         }
         var header = RecordBatch.peek(batch, 0);
         long producerId = header.producerId();
-        if (!header.isTransactional() && !writer.mayWriteWith(producerId)) {
+        if (header.isTransactional() || writer.mayWriteWith(producerId)) {
+            return;
+        }
+        long ownId = writer.retag(producerId);
+        if (ownId < 0) {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.ACL_DENIED,
@@ -156,6 +175,11 @@ public final class ProduceSession implements AutoCloseable {
                                     + producerId
                                     + ", which was assigned to another user; create a new"
                                     + " producer"));
+        }
+        // A corrupt batch stays as it is, so that the leader rejects it.
+        if (header.sizeBytes() == batch.limit() && header.crc() == header.computeCrc()) {
+            RecordBatch.stampProducer(
+                    batch, 0, ownId, header.producerEpoch(), header.baseSequence());
         }
     }
 

@@ -77,7 +77,8 @@ final class SubmittedBatch implements ProduceListener {
                 options.deadlineMs(),
                 options.keepsOffsets(),
                 options.transactionalId(),
-                writer);
+                writer,
+                options.allowsAnyFirstSequence());
     }
 
     @Override

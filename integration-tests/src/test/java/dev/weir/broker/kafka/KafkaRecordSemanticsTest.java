@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.SharedCluster;
 import dev.weir.broker.TestNode;
+import dev.weir.broker.api.TestApiClient;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
@@ -79,6 +80,24 @@ class KafkaRecordSemanticsTest {
         assertThat(topic.errorCode()).isEqualTo(Errors.UNKNOWN_TOPIC_ID.code());
         assertThat(topic.topicId()).isEqualTo(id);
         assertThat(topic.name()).isNull();
+    }
+
+    @Test
+    void unknownProducerContinuesAtAnySequenceButNotAheadOfARefusedBatch() {
+        var topic = "semantics-first-sequence";
+        long id = initProducerId(-1, -1).producerId();
+        assertThat(Errors.forCode(produce(topic, sequenced(id, 10)).errorCode()))
+                .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        weir.admin().createTopic(new NewTopic(topic, 1, 1, Map.of()), false);
+
+        assertThat(Errors.forCode(produce(topic, sequenced(id, 11)).errorCode()))
+                .isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+
+        assertThat(produce(topic, sequenced(id, 10)).baseOffset()).isZero();
+        assertThat(produce(topic, sequenced(id, 11)).baseOffset()).isEqualTo(1);
+        assertThat(produce(topic, sequenced(id, 10)).baseOffset()).isZero();
+        assertThat(Errors.forCode(produce(topic, sequenced(id, 13)).errorCode()))
+                .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
     }
 
     @Test
@@ -202,6 +221,10 @@ class KafkaRecordSemanticsTest {
             assertThat(builder.tryAppend(1_000 + i, key, BYTES, List.of())).isTrue();
         }
         return builder.build();
+    }
+
+    private static ByteBuffer sequenced(long producerId, int sequence) {
+        return TestApiClient.sequenced(producerId, 0, sequence, "value");
     }
 
     private static InitProducerIdResponseData initProducerId(long producerId, int epoch) {

@@ -3,7 +3,6 @@ package dev.weir.broker.security;
 
 import static dev.weir.broker.api.TestApiClient.sequenced;
 import static dev.weir.log.producer.ProducerStateBudget.OPEN_TRANSACTION_BYTES;
-import static dev.weir.log.producer.ProducerStateBudget.PRODUCER_BYTES;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -13,10 +12,11 @@ import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.kafka.RecordRequestFactory;
-import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.kafka.KafkaApi;
+import dev.weir.log.producer.ProducerOwner;
 import dev.weir.log.producer.ProducerStateBudget;
+import dev.weir.record.RecordBatchFormat;
 
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -37,11 +37,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.function.LongPredicate;
 
-/// Tests on three secure nodes that a producer id belongs to one user, and that every replica
-/// charges its state to that user.
+/// Tests on three secure nodes that only its user can bump a producer's epoch, and that every
+/// replica charges a producer to the user that writes.
 @Tag("long")
 @Timeout(180)
 class ProducerIsolationTest {
@@ -54,11 +56,15 @@ class ProducerIsolationTest {
     @BeforeAll
     static void start() {
         cluster = new AclCluster(directory);
-        cluster.createTopics("shared");
+        cluster.createTopics("shared", "relayed");
         cluster.nodes.createTopic("replicated", 1);
+        cluster.nodes.createTopic("renamed", 1);
         cluster.createAcls(
                 "alice ALLOW WRITE TOPIC shared",
-                "mallory ALLOW WRITE TOPIC shared",
+                "mallory ALLOW WRITE TOPIC unrelated",
+                "dave ALLOW WRITE TOPIC relayed",
+                "before ALLOW WRITE TOPIC renamed",
+                "after ALLOW WRITE TOPIC renamed",
                 "carol ALLOW WRITE TOPIC replicated",
                 "carol ALLOW WRITE TRANSACTIONAL_ID carol");
     }
@@ -88,7 +94,7 @@ class ProducerIsolationTest {
                         .isEqualTo(ErrorReason.ACL_DENIED);
             }
         }
-        try (var mallory = kafka("mallory")) {
+        try (var mallory = kafka("mallory", 1)) {
             var init =
                     new InitProducerIdRequestData()
                             .setTransactionalId(null)
@@ -98,10 +104,7 @@ class ProducerIsolationTest {
                     mallory.call(
                             KafkaApi.INIT_PRODUCER_ID, 4, init, new InitProducerIdResponseData());
             assertThat(other.producerId()).isPositive().isNotEqualTo(id);
-            var produce = RecordRequestFactory.produce(-1, "shared", 0, sequenced(id, 1, 0, "x"));
-            var response = mallory.call(KafkaApi.PRODUCE, 9, produce, new ProduceResponseData());
-            var result = response.responses().iterator().next().partitionResponses().getFirst();
-            assertThat(Errors.forCode(result.errorCode()))
+            assertThat(produce(mallory, "shared", sequenced(id, 1, 0, "x")))
                     .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
         }
 
@@ -116,7 +119,8 @@ class ProducerIsolationTest {
         var carol = grpc("carol", 2);
         long id = carol.produce().initProducer(NEW_ID).getProducerId();
         carol.append(TestApiClient.topic("replicated"), sequenced(id, 0, 0, "a"));
-        awaitUsageOnAllNodes("carol", PRODUCER_BYTES);
+        awaitUsageOnAllNodes("carol", bytes -> bytes > 0);
+        long idleBytes = usage(1, "carol");
 
         var config = new HashMap<>(cluster.kafkaConfig(cluster.profile("carol"), 1));
         config.put("transactional.id", "carol");
@@ -125,30 +129,84 @@ class ProducerIsolationTest {
             producer.initTransactions();
             producer.beginTransaction();
             producer.send(new ProducerRecord<>("replicated", "b")).get();
-            awaitUsageOnAllNodes("carol", PRODUCER_BYTES + OPEN_TRANSACTION_BYTES);
+            awaitUsageOnAllNodes("carol", bytes -> bytes >= idleBytes + OPEN_TRANSACTION_BYTES);
             producer.commitTransaction();
         }
 
-        awaitUsageOnAllNodes("carol", 2L * PRODUCER_BYTES);
+        awaitUsageOnAllNodes(
+                "carol", bytes -> bytes > idleBytes && bytes < idleBytes + OPEN_TRANSACTION_BYTES);
     }
 
-    private static void awaitUsageOnAllNodes(String user, long bytes) {
-        var expected = new FairShare.Holding(ResourceOwner.user(user), bytes);
+    @Test
+    void producerContinuesAndIsChargedUnderANewUserName() {
+        var topic = TestApiClient.topic("renamed");
+        var before = grpc("before", 1);
+        long id = before.produce().initProducer(NEW_ID).getProducerId();
+        before.append(topic, sequenced(id, 0, 0, "a"));
+
+        for (int node = 1; node <= 3; node++) {
+            var after = grpc("after", node);
+            assertThat(after.append(topic, sequenced(id, 0, 0, "a")).getBaseOffset()).isZero();
+            assertThat(after.append(topic, sequenced(id, 0, 1, "b")).getBaseOffset()).isEqualTo(1);
+        }
+        awaitUsageOnAllNodes("after", bytes -> bytes > 0);
+        awaitUsageOnAllNodes("before", bytes -> bytes == 0);
+
+        var after = grpc("after", 2);
+        long invented = new ProducerOwner(ResourceOwner.user("before")).idempotentId(1_000_000);
+        var corrupt = sequenced(invented, 0, 0, "c");
+        corrupt.putInt(RecordBatchFormat.CRC_POSITION, 0);
+        assertThat(TestApiClient.rejection(() -> after.append(topic, corrupt)).reason())
+                .isEqualTo(ErrorReason.CORRUPT_BATCH);
+        assertThat(after.append(topic, sequenced(invented, 0, 0, "c")).getBaseOffset())
+                .isEqualTo(2);
+        awaitUsageOnAllNodes("before", bytes -> bytes == 0);
+    }
+
+    @Test
+    void gatewayDoesNotSendABatchAheadOfARefusedOne() throws IOException {
+        long id = grpc("before", 1).produce().initProducer(NEW_ID).getProducerId();
+        var corrupt = sequenced(id, 0, 10, "a");
+        corrupt.putInt(RecordBatchFormat.CRC_POSITION, 0);
+
+        try (var dave = kafka("dave", AclCluster.GATEWAY)) {
+            assertThat(produce(dave, "relayed", corrupt)).isEqualTo(Errors.CORRUPT_MESSAGE);
+            assertThat(produce(dave, "relayed", sequenced(id, 0, 11, "b")))
+                    .isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+            assertThat(produce(dave, "relayed", sequenced(id, 0, 10, "a"))).isEqualTo(Errors.NONE);
+            assertThat(produce(dave, "relayed", sequenced(id, 0, 11, "b"))).isEqualTo(Errors.NONE);
+        }
+    }
+
+    private static Errors produce(RawKafkaClient client, String topic, ByteBuffer batch) {
+        var request = RecordRequestFactory.produce(-1, topic, 0, batch);
+        var response = client.call(KafkaApi.PRODUCE, 9, request, new ProduceResponseData());
+        var result = response.responses().iterator().next().partitionResponses().getFirst();
+        return Errors.forCode(result.errorCode());
+    }
+
+    private static void awaitUsageOnAllNodes(String user, LongPredicate isExpected) {
         await("the producer state of " + user)
-                .until(() -> cluster.nodes.runningIds().stream().allMatch(id -> has(id, expected)));
+                .until(
+                        () ->
+                                cluster.nodes.runningIds().stream()
+                                        .allMatch(id -> isExpected.test(usage(id, user))));
     }
 
-    private static boolean has(int nodeId, FairShare.Holding holding) {
+    private static long usage(int nodeId, String user) {
         return cluster.nodes.node(nodeId).resourceUsage().snapshot().stream()
                 .filter(usage -> usage.resource().equals(ProducerStateBudget.RESOURCE))
-                .anyMatch(usage -> usage.owners().contains(holding));
+                .flatMap(usage -> usage.owners().stream())
+                .filter(holding -> holding.owner().equals(ResourceOwner.user(user)))
+                .mapToLong(holding -> holding.amount())
+                .sum();
     }
 
     private static TestApiClient grpc(String user, int nodeId) {
         return new TestApiClient(cluster.nodes.member(nodeId).connect(cluster.profile(user)));
     }
 
-    private static RawKafkaClient kafka(String user) throws IOException {
+    private static RawKafkaClient kafka(String user, int nodeId) throws IOException {
         var profile = cluster.profile(user);
         var tls =
                 SslContextBuilder.forClient()
@@ -159,6 +217,7 @@ class ProducerIsolationTest {
                                 profile.resolve("tls.key").toFile())
                         .build();
         var sockets = ((JdkSslContext) tls).context().getSocketFactory();
-        return new RawKafkaClient(sockets.createSocket("127.0.0.1", cluster.nodes.node(1).port()));
+        int port = cluster.nodes.node(nodeId).port();
+        return new RawKafkaClient(sockets.createSocket("127.0.0.1", port));
     }
 }

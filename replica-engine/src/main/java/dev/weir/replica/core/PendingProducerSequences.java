@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.log.producer.ProducerOwner;
 import dev.weir.log.producer.SequenceCheck;
 
 import java.util.ArrayList;
@@ -32,7 +33,7 @@ final class PendingProducerSequences {
 
     /// Checks an idempotent batch's sequence as if all pending batches were already in the log.
     SequenceCheck check(BatchSummary batch, long wallMs) {
-        var producer = producers.get(batch.producerId());
+        var producer = producers.get(ProducerOwner.keyOf(batch.producerId()));
         if (producer == null) {
             return checkAgainstLog(batch, wallMs);
         }
@@ -55,8 +56,10 @@ final class PendingProducerSequences {
         if (batch.baseSequence() == expected) {
             return new SequenceCheck.InOrder();
         }
-        return checkAgainstLog(batch, wallMs) instanceof SequenceCheck.Duplicate duplicate
-                ? duplicate
+        var inLog = checkAgainstLog(batch, wallMs);
+        return inLog instanceof SequenceCheck.Duplicate
+                        || inLog instanceof SequenceCheck.Unverifiable
+                ? inLog
                 : new SequenceCheck.OutOfOrder(expected);
     }
 
@@ -64,10 +67,10 @@ final class PendingProducerSequences {
     ///
     /// @param maxTimestampMs the largest timestamp of the batch as it will be stored
     void add(BatchSummary batch, long baseOffset, long maxTimestampMs) {
-        var producer = producers.get(batch.producerId());
+        var producer = producers.get(ProducerOwner.keyOf(batch.producerId()));
         if (producer == null || producer.epoch != batch.producerEpoch()) {
             producer = new Producer(batch.producerEpoch(), new ArrayList<>());
-            producers.put(batch.producerId(), producer);
+            producers.put(ProducerOwner.keyOf(batch.producerId()), producer);
         }
         producer.batches.add(
                 new PendingBatch(

@@ -54,7 +54,14 @@ final class ProduceValidator {
                             new ProduceOutcome.ProducerFenced(
                                     batch.producerId(), current, batch.producerEpoch()));
             case SequenceCheck.UnknownProducer _ ->
-                    reject(new ProduceOutcome.UnknownProducerId(batch.producerId()));
+                    produce.allowsAnyFirstSequence()
+                            ? new Decision.Append()
+                            : reject(new ProduceOutcome.UnknownProducerId(batch.producerId()));
+            case SequenceCheck.Unverifiable _ ->
+                    reject(
+                            new ProduceOutcome.Overloaded(
+                                    "the memory for producers; this one's state may have been"
+                                            + " dropped, so a retry would not be recognized"));
         };
     }
 

@@ -24,6 +24,8 @@ public sealed interface ReplicaEvent {
     /// @param baseOffset if present, the batch is accepted only if this is the log end offset
     /// @param transactionalId the id that the sender of a transactional batch may use; empty for
     ///   any other batch
+    /// @param allowsAnyFirstSequence whether the batch need not start at sequence 0 if the log does
+    ///   not know its producer
     record Produce(
             ProduceTicket ticket,
             BatchSummary batch,
@@ -32,8 +34,31 @@ public sealed interface ReplicaEvent {
             long deadlineMs,
             long wallMs,
             OptionalLong baseOffset,
-            String transactionalId)
+            String transactionalId,
+            boolean allowsAnyFirstSequence)
             implements ReplicaEvent {
+
+        /// Creates the event for a batch of a producer that must start at sequence 0.
+        public Produce(
+                ProduceTicket ticket,
+                BatchSummary batch,
+                Acks acks,
+                OptionalInt leaderEpoch,
+                long deadlineMs,
+                long wallMs,
+                OptionalLong baseOffset,
+                String transactionalId) {
+            this(
+                    ticket,
+                    batch,
+                    acks,
+                    leaderEpoch,
+                    deadlineMs,
+                    wallMs,
+                    baseOffset,
+                    transactionalId,
+                    false);
+        }
 
         /// Creates the event for a batch that is not transactional.
         public Produce(

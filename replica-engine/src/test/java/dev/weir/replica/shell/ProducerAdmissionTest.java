@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.ResourceOwner;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.log.producer.ProducerStateBudget;
+import dev.weir.log.producer.ProducerStates;
 import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceOutcome;
@@ -22,26 +23,51 @@ class ProducerAdmissionTest {
 
     @Test
     void rejectsOnlyNewProducersOfTheOwnerUntilOneIsIdle() {
-        var budget = new ProducerStateBudget(10L * ProducerStateBudget.PRODUCER_BYTES);
-        fixture.partition.log().limitProducers(budget);
-        for (int id = 0; id < 8; id++) {
+        fixture.partition.log().limitProducers(new ProducerStateBudget(16_000));
+        int refused = 0;
+        while (refused < 1_000
+                && produce("tenant", refused, 0) instanceof ProduceOutcome.Accepted) {
+            refused++;
+        }
+
+        assertThat(produce("tenant", refused, 0)).isInstanceOf(ProduceOutcome.Overloaded.class);
+        assertThat(produce("tenant", 0, 0)).isInstanceOf(ProduceOutcome.Accepted.class);
+        assertThat(fixture.partition.log().logEndOffset())
+                .as("without the retry")
+                .isEqualTo(refused);
+        assertThat(produce("tenant", 0, 1)).isInstanceOf(ProduceOutcome.Accepted.class);
+        assertThat(produce("alice", 9_000, 0)).isInstanceOf(ProduceOutcome.Accepted.class);
+
+        fixture.wallMs += ProducerStates.RETRY_WINDOW_MS + ProducerStates.EVICTION_DELAY_MS;
+
+        assertThat(produce("tenant", refused, 0)).isInstanceOf(ProduceOutcome.Accepted.class);
+        assertThat(produce("tenant", 1, 1)).isEqualTo(new ProduceOutcome.UnknownProducerId(1));
+        assertThat(produce("tenant", 1, 1, true)).isInstanceOf(ProduceOutcome.Accepted.class);
+        assertThat(produce("tenant", 1, 3, true))
+                .isEqualTo(new ProduceOutcome.OutOfOrderSequence(1, 2, 3));
+        assertThat(produce("alice", 9_000, 1)).isInstanceOf(ProduceOutcome.Accepted.class);
+    }
+
+    @Test
+    void retryOfADroppedProducerIsRefusedWhateverItsSequence() {
+        for (int id = 0; id < 200; id++) {
             assertThat(produce("tenant", id, 0)).isInstanceOf(ProduceOutcome.Accepted.class);
         }
 
-        assertThat(produce("tenant", 8, 0)).isInstanceOf(ProduceOutcome.Overloaded.class);
-        assertThat(produce("tenant", 0, 0)).isInstanceOf(ProduceOutcome.Accepted.class);
-        assertThat(fixture.partition.log().logEndOffset()).as("without the retry").isEqualTo(8);
-        assertThat(produce("tenant", 0, 1)).isInstanceOf(ProduceOutcome.Accepted.class);
-        assertThat(produce("alice", 9, 0)).isInstanceOf(ProduceOutcome.Accepted.class);
+        fixture.partition.log().limitProducers(new ProducerStateBudget(3_000));
 
-        fixture.wallMs += ProducerStateBudget.MIN_IDLE_MS;
-
-        assertThat(produce("tenant", 8, 0)).isInstanceOf(ProduceOutcome.Accepted.class);
-        assertThat(produce("tenant", 1, 1)).isEqualTo(new ProduceOutcome.UnknownProducerId(1));
-        assertThat(produce("alice", 9, 1)).isInstanceOf(ProduceOutcome.Accepted.class);
+        assertThat(produce("tenant", 0, 0, true)).isInstanceOf(ProduceOutcome.Overloaded.class);
+        assertThat(produce("tenant", 0, 1, true)).isInstanceOf(ProduceOutcome.Overloaded.class);
+        assertThat(produce("tenant", 199, 0)).isInstanceOf(ProduceOutcome.Accepted.class);
+        assertThat(fixture.partition.log().logEndOffset()).isEqualTo(200);
     }
 
     private ProduceOutcome produce(String user, long producerId, int sequence) {
+        return produce(user, producerId, sequence, false);
+    }
+
+    private ProduceOutcome produce(
+            String user, long producerId, int sequence, boolean allowsAnyFirstSequence) {
         var outcomes = new ArrayList<ProduceOutcome>();
         fixture.partition.produce(
                 new ProduceParams(
@@ -51,7 +77,8 @@ class ProducerAdmissionTest {
                         Long.MAX_VALUE,
                         false,
                         "",
-                        new ProducerOwner(ResourceOwner.user(user))),
+                        new ProducerOwner(ResourceOwner.user(user)),
+                        allowsAnyFirstSequence),
                 outcomes::add);
         fixture.settle();
         return outcomes.getFirst();

@@ -5,24 +5,30 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.kafka.ProducerBatchOrder;
 import dev.weir.broker.kafka.gateway.Relay.Reply;
 import dev.weir.broker.routing.LeaderRequest.Retry;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestedTopic;
 
 import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /// Handles `Produce` by sending each batch to its partition's leader, at most once.
 ///
 /// The client retries, not the gateway: a batch that waited here for a new leader could overtake an
-/// earlier one whose error the client has not seen yet.
+/// earlier one whose error the client has not seen yet. For the same reason, an idempotent batch is
+/// not sent between the refusal of an earlier one and its retry; see [ProducerBatchOrder].
 record ProduceRelay(Relay<ProduceRequestData, ProduceResponseData> relay)
         implements KafkaApiHandler<ProduceRequestData> {
 
@@ -40,6 +46,15 @@ record ProduceRelay(Relay<ProduceRequestData, ProduceResponseData> relay)
                     TopicProduceResponse::name,
                     TopicProduceResponse::partitionResponses);
 
+    /// The gateway's own view of a connection's batches. The regular handler has another.
+    private record RelayedBatches(ProducerBatchOrder order) implements AutoCloseable {
+
+        @Override
+        public void close() {
+            order.close();
+        }
+    }
+
     @Override
     public void handle(ProduceRequestData request, KafkaCall call) {
         long sizeBytes = 0;
@@ -53,14 +68,30 @@ record ProduceRelay(Relay<ProduceRequestData, ProduceResponseData> relay)
         boolean isAcksNone = request.acks() == 0;
         request.setAcks(isAcksNone ? 1 : request.acks());
         var replies = new ArrayList<CompletableFuture<Reply<ProduceResponseData>>>();
+        var order =
+                call.connectionAttribute(
+                                RelayedBatches.class,
+                                () -> new RelayedBatches(new ProducerBatchOrder()))
+                        .order();
+        var submissions = new HashMap<String, Map<Integer, ProducerBatchOrder.Submission>>();
+        var heldBack = holdBack(request, order, submissions);
+        if (!heldBack.topicData().isEmpty()) {
+            replies.add(
+                    CompletableFuture.completedFuture(
+                            errors(heldBack, ProducerBatchOrder.RETRY_IN_ORDER)));
+        }
         for (var part : SPLITTER.split(request, relay.service(), call).values()) {
             replies.add(
                     relay.call(part, Retry.NEVER, call)
                             .handle(
-                                    (reply, failure) ->
-                                            failure == null
-                                                    ? withoutLeaderHints(reply)
-                                                    : errors(part.request(), failure)));
+                                    (reply, failure) -> {
+                                        var outcome =
+                                                failure == null
+                                                        ? withoutLeaderHints(reply)
+                                                        : errors(part.request(), failure);
+                                        complete(outcome.response(), order, submissions);
+                                        return outcome;
+                                    }));
         }
         if (isAcksNone) {
             var _ =
@@ -68,6 +99,57 @@ record ProduceRelay(Relay<ProduceRequestData, ProduceResponseData> relay)
                             .thenRun(call::completeWithoutResponse);
         } else {
             relay.respond(replies, MERGER, call);
+        }
+    }
+
+    /// Removes the batches that follow a refused one from the request, and returns them.
+    ///
+    /// @param submissions receives the other idempotent batches, by topic and partition
+    private static ProduceRequestData holdBack(
+            ProduceRequestData request,
+            ProducerBatchOrder order,
+            Map<String, Map<Integer, ProducerBatchOrder.Submission>> submissions) {
+        var heldBack = new ProduceRequestData();
+        for (var topic : request.topicData()) {
+            var sent = new ArrayList<PartitionProduceData>();
+            var held = new ArrayList<PartitionProduceData>();
+            var byPartition = submissions.computeIfAbsent(topic.name(), _ -> new HashMap<>());
+            for (var partition : topic.partitionData()) {
+                var submission =
+                        byPartition.containsKey(partition.index())
+                                ? null
+                                : order.submit(topic.name(), partition);
+                if (submission == null) {
+                    sent.add(partition);
+                } else if (submission.position() == ProducerBatchOrder.Position.AFTER_REFUSAL) {
+                    order.complete(submission, ProducerBatchOrder.RETRY_IN_ORDER);
+                    held.add(partition);
+                } else {
+                    byPartition.put(partition.index(), submission);
+                    sent.add(partition);
+                }
+            }
+            if (!held.isEmpty()) {
+                topic.setPartitionData(sent);
+                heldBack.topicData()
+                        .add(new TopicProduceData().setName(topic.name()).setPartitionData(held));
+            }
+        }
+        return heldBack;
+    }
+
+    private static void complete(
+            ProduceResponseData response,
+            ProducerBatchOrder order,
+            Map<String, Map<Integer, ProducerBatchOrder.Submission>> submissions) {
+        for (var topic : response.responses()) {
+            var byPartition = submissions.get(topic.name());
+            for (var result : topic.partitionResponses()) {
+                var submission = byPartition == null ? null : byPartition.remove(result.index());
+                if (submission != null) {
+                    order.complete(submission, Errors.forCode(result.errorCode()));
+                }
+            }
         }
     }
 
@@ -86,7 +168,10 @@ record ProduceRelay(Relay<ProduceRequestData, ProduceResponseData> relay)
         boolean isUnsent =
                 failure instanceof ApiException e && e.error().reason() == ErrorReason.NO_LEADER;
         // Not NETWORK_EXCEPTION, which librdkafka does not retry.
-        var error = isUnsent ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.REQUEST_TIMED_OUT;
+        return errors(part, isUnsent ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.REQUEST_TIMED_OUT);
+    }
+
+    private static Reply<ProduceResponseData> errors(ProduceRequestData part, Errors error) {
         var response = new ProduceResponseData();
         for (var topic : part.topicData()) {
             var results = new TopicProduceResponse().setName(topic.name());

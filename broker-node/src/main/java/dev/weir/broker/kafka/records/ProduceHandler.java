@@ -10,6 +10,7 @@ import dev.weir.broker.kafka.KafkaErrors;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.kafka.LeaderHintResolver.Leader;
+import dev.weir.broker.kafka.ProducerBatchOrder;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.ProduceBatchListener;
@@ -51,6 +52,9 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
     /// The first version that names the leader in an error response.
     private static final int LEADER_HINT_VERSION = 10;
 
+    /// The first version whose transactional producers start each transaction at sequence 0.
+    private static final int EPOCH_PER_TRANSACTION_VERSION = 12;
+
     /// Limits the record errors of one response, each of which is larger than a small record.
     private static final int MAX_RECORD_ERRORS = 10_000;
 
@@ -75,7 +79,12 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                         ? null
                         : call.connectionAttribute(
                                 TransactionalBatchErrors.class, TransactionalBatchErrors::new);
-        var pending = new PendingResponse(call, request.acks() == 0, transactionErrors);
+        var order = call.connectionAttribute(ProducerBatchOrder.class, ProducerBatchOrder::new);
+        order.onRequest();
+        boolean mustStartAtZero =
+                request.transactionalId() != null
+                        && call.version() >= EPOCH_PER_TRANSACTION_VERSION;
+        var pending = new PendingResponse(call, request.acks() == 0, transactionErrors, order);
         boolean isHeavy = false;
         long sizeBytes = 0;
         for (var topic : request.topicData()) {
@@ -88,7 +97,8 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
             for (var partition : topic.partitionData()) {
                 var result = new PartitionProduceResponse().setIndex(partition.index());
                 topicResponse.partitionResponses().add(result);
-                var batch = new PartitionBatch(key(topic), partition, result, pending);
+                var submission = mustStartAtZero ? null : order.submit(topic.name(), partition);
+                var batch = new PartitionBatch(key(topic), partition, submission, result, pending);
                 isHeavy |= batch.isCompressed();
                 sizeBytes += batch.bytes.remaining();
                 batches.add(batch);
@@ -133,7 +143,8 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                         OptionalInt.empty(),
                         StreamTimer.nowMs() + waitMs,
                         false,
-                        batch.isTransactional() ? request.transactionalId() : "");
+                        batch.isTransactional() ? request.transactionalId() : "",
+                        batch.isFirstOutstanding());
         batch.append(topic, session, options);
     }
 
@@ -176,6 +187,8 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         /// Null if the request has no transactional id.
         private final @Nullable TransactionalBatchErrors transactionErrors;
 
+        private final ProducerBatchOrder order;
+
         private final ProduceResponseData response = new ProduceResponseData();
 
         /// The number of batches without a result, plus one until all have been submitted.
@@ -191,7 +204,9 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         PendingResponse(
                 KafkaCall call,
                 boolean isAcksNone,
-                @Nullable TransactionalBatchErrors transactionErrors) {
+                @Nullable TransactionalBatchErrors transactionErrors,
+                ProducerBatchOrder order) {
+            this.order = order;
             this.transactionErrors = transactionErrors;
             this.call = call;
             this.isAcksNone = isAcksNone;
@@ -234,6 +249,9 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         private final PartitionProduceResponse result;
         private final PendingResponse pending;
 
+        /// Null if the batch has no producer id, or if its producer must start at sequence 0.
+        private final ProducerBatchOrder.@Nullable Submission submission;
+
         /// Replaced by an empty buffer once the batch is in the log: it points into the request,
         /// which is no longer counted while the batch waits for the followers.
         private volatile ByteBuffer bytes;
@@ -248,15 +266,21 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
         PartitionBatch(
                 RequestedTopic key,
                 PartitionProduceData data,
+                ProducerBatchOrder.@Nullable Submission submission,
                 PartitionProduceResponse result,
                 PendingResponse pending) {
             this.key = key;
+            this.submission = submission;
             this.result = result;
             this.pending = pending;
             this.bytes =
                     data.records() instanceof MemoryRecords records
                             ? records.buffer().slice()
                             : NO_BYTES;
+        }
+
+        boolean isFirstOutstanding() {
+            return submission != null && submission.position() == ProducerBatchOrder.Position.FIRST;
         }
 
         boolean isCompressed() {
@@ -344,6 +368,10 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                         pending.transactionErrors.onRejected(
                                 writer, baseSequence, code, pending.call.version());
             }
+            if (submission != null && code == Errors.UNKNOWN_PRODUCER_ID) {
+                result.setErrorMessage("an earlier batch of the producer is not stored yet; retry");
+                code = ProducerBatchOrder.RETRY_IN_ORDER;
+            }
             complete(code);
         }
 
@@ -372,6 +400,9 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                         && pending.call.version() >= LEADER_HINT_VERSION) {
                     addLeaderHint(topic);
                 }
+            }
+            if (submission != null) {
+                pending.order.complete(submission, error);
             }
             result.setErrorCode(error.code());
             if (error != Errors.NONE) {

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchFormat;
+
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
+
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/// Tracks which idempotent batches of one connection follow a batch that is not stored yet.
+///
+/// A partition that does not know a producer accepts any sequence number, because it may have lost
+/// the state. If it accepted a batch whose predecessor was refused with a retriable error, the
+/// retry of that predecessor could never be stored (KAFKA-15591). A client resends its batches in
+/// order, so a sequence number that does not advance is its first outstanding one.
+///
+/// Thread-safe.
+public final class ProducerBatchOrder implements AutoCloseable {
+
+    /// The error for a batch that must wait for an earlier one. All clients retry it.
+    public static final Errors RETRY_IN_ORDER = Errors.NOT_ENOUGH_REPLICAS;
+
+    /// Above this number, the oldest refusal is forgotten.
+    static final int MAX_REFUSALS = 256;
+
+    /// The most requests that an idempotent producer has in flight on a connection.
+    private static final int MAX_IN_FLIGHT_REQUESTS = 5;
+
+    /// The position of a batch among the outstanding batches of its producer and partition.
+    public enum Position {
+        /// No earlier batch is outstanding.
+        FIRST,
+        /// An earlier batch may still be refused, or may have been.
+        LATER,
+        /// An earlier batch was refused, and the client has not resent it yet.
+        AFTER_REFUSAL
+    }
+
+    /// A producer's epoch in one partition. Clients choose all fields, so it is comparable.
+    ///
+    /// @param topicHash stands for the topic's name, which may be very long
+    public record Writer(int topicHash, int partition, long producerId, short epoch)
+            implements Comparable<Writer> {
+
+        private static final Comparator<Writer> ORDER =
+                Comparator.comparingInt(Writer::topicHash)
+                        .thenComparingInt(Writer::partition)
+                        .thenComparingLong(Writer::producerId)
+                        .thenComparingInt(Writer::epoch);
+
+        @Override
+        public int compareTo(Writer other) {
+            return ORDER.compare(this, other);
+        }
+    }
+
+    /// A batch that has been submitted, and whose outcome must be reported once.
+    public record Submission(Writer writer, Position position) {}
+
+    private static final class Outstanding {
+        int lastSequence;
+        int inFlight;
+        boolean isRefused;
+    }
+
+    private final Map<Writer, Outstanding> inFlight = new HashMap<>();
+
+    /// The writers that have a refused batch and none in flight.
+    private final LinkedHashMap<Writer, Outstanding> refused = new LinkedHashMap<>();
+
+    /// The number of further requests that may follow an unknown refusal, including this one.
+    private int uncertainRequests;
+
+    /// Notes the start of a request, before its batches are submitted.
+    public synchronized void onRequest() {
+        uncertainRequests = Math.max(0, uncertainRequests - 1);
+    }
+
+    /// Notes a batch of a request, which need not be valid.
+    ///
+    /// @return null if the batch has no producer id
+    public @Nullable Submission submit(String topic, PartitionProduceData data) {
+        if (!(data.records() instanceof MemoryRecords records)) {
+            // The batch of an oversized request was dropped unread, and will be retried.
+            onUnknownRefusal();
+            return null;
+        }
+        if (records.sizeInBytes() < RecordBatchFormat.HEADER_BYTES) {
+            return null;
+        }
+        var header = RecordBatch.peek(records.buffer().slice(), 0);
+        if (!header.hasProducerId()) {
+            return null;
+        }
+        var writer =
+                new Writer(
+                        topic.hashCode(),
+                        data.index(),
+                        header.producerId(),
+                        header.producerEpoch());
+        return submit(writer, header.baseSequence());
+    }
+
+    synchronized Submission submit(Writer writer, int baseSequence) {
+        var outstanding = inFlight.get(writer);
+        outstanding = outstanding == null ? refused.remove(writer) : outstanding;
+        Position position;
+        if (outstanding == null) {
+            outstanding = new Outstanding();
+            position = uncertainRequests > 0 ? Position.LATER : Position.FIRST;
+        } else if ((baseSequence - outstanding.lastSequence) << 1 > 0) {
+            position = outstanding.isRefused ? Position.AFTER_REFUSAL : Position.LATER;
+        } else {
+            outstanding.isRefused = false;
+            position = Position.FIRST;
+        }
+        outstanding.lastSequence = baseSequence;
+        outstanding.inFlight++;
+        inFlight.put(writer, outstanding);
+        return new Submission(writer, position);
+    }
+
+    /// Notes the error code that the client gets for a batch.
+    public synchronized void complete(Submission submission, Errors error) {
+        var outstanding = inFlight.get(submission.writer());
+        if (outstanding == null) {
+            return;
+        }
+        outstanding.isRefused =
+                error != Errors.NONE
+                        && (outstanding.isRefused
+                                || error.exception() instanceof RetriableException);
+        outstanding.inFlight--;
+        if (outstanding.inFlight > 0) {
+            return;
+        }
+        inFlight.remove(submission.writer());
+        if (outstanding.isRefused) {
+            refused.put(submission.writer(), outstanding);
+            if (refused.size() > MAX_REFUSALS) {
+                refused.pollFirstEntry();
+                onUnknownRefusal();
+            }
+        }
+    }
+
+    private synchronized void onUnknownRefusal() {
+        uncertainRequests = MAX_IN_FLIGHT_REQUESTS;
+    }
+
+    @Override
+    public synchronized void close() {
+        inFlight.clear();
+        refused.clear();
+    }
+}

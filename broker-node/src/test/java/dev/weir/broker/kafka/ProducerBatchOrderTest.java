@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.kafka.ProducerBatchOrder.Position;
+import dev.weir.broker.kafka.ProducerBatchOrder.Submission;
+
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+
+/// Tests which batches [ProducerBatchOrder] lets start a producer's sequence in a partition.
+class ProducerBatchOrderTest {
+
+    private final ProducerBatchOrder order = new ProducerBatchOrder();
+
+    @Test
+    void batchesAfterARefusedOneWaitForItsRetry() {
+        var first = submit(0, 10);
+        var second = submit(0, 11);
+        order.complete(first, Errors.KAFKA_STORAGE_ERROR);
+        order.complete(second, ProducerBatchOrder.RETRY_IN_ORDER);
+
+        assertThat(first.position()).isEqualTo(Position.FIRST);
+        assertThat(second.position()).isEqualTo(Position.LATER);
+        assertThat(send(1, 12, Errors.NONE)).as("another partition").isEqualTo(Position.FIRST);
+        assertThat(send(0, 12, ProducerBatchOrder.RETRY_IN_ORDER))
+                .isEqualTo(Position.AFTER_REFUSAL);
+        assertThat(send(0, 10, Errors.NONE)).isEqualTo(Position.FIRST);
+        assertThat(send(0, 11, Errors.NONE)).isEqualTo(Position.FIRST);
+    }
+
+    @Test
+    void clientThatGivesUpABatchContinuesAfterOneRetry() {
+        send(0, Integer.MAX_VALUE, Errors.NOT_LEADER_OR_FOLLOWER);
+
+        assertThat(send(0, 0, ProducerBatchOrder.RETRY_IN_ORDER)).isEqualTo(Position.AFTER_REFUSAL);
+        assertThat(send(0, 0, Errors.INVALID_RECORD)).isEqualTo(Position.FIRST);
+        assertThat(send(0, 1, Errors.NONE)).isEqualTo(Position.FIRST);
+    }
+
+    @Test
+    void forgottenRefusalStillHoldsBackTheRequestsInFlight() {
+        for (int partition = 0; partition <= ProducerBatchOrder.MAX_REFUSALS; partition++) {
+            send(partition, 0, Errors.KAFKA_STORAGE_ERROR);
+        }
+
+        for (int sequence = 1; sequence < 5; sequence++) {
+            assertThat(send(0, sequence, Errors.NONE)).isEqualTo(Position.LATER);
+        }
+        assertThat(send(0, 5, Errors.NONE)).isEqualTo(Position.FIRST);
+    }
+
+    @Test
+    void batchDroppedFromAnOversizedRequestHoldsBackTheNextOnes() {
+        order.onRequest();
+        assertThat(order.submit("topic", new PartitionProduceData().setRecords(null))).isNull();
+
+        assertThat(send(0, 1, ProducerBatchOrder.RETRY_IN_ORDER)).isEqualTo(Position.LATER);
+        assertThat(send(0, 0, Errors.NONE)).isEqualTo(Position.FIRST);
+    }
+
+    private Position send(int partition, int sequence, Errors outcome) {
+        var submission = submit(partition, sequence);
+        order.complete(submission, outcome);
+        return submission.position();
+    }
+
+    private Submission submit(int partition, int sequence) {
+        order.onRequest();
+        return order.submit(new ProducerBatchOrder.Writer(1, partition, 7, (short) 0), sequence);
+    }
+}
