@@ -6,6 +6,9 @@ import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.ReadRequest;
+import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.console.ConsoleClient;
 import dev.weir.client.ConnectionConfig;
@@ -116,6 +119,21 @@ class SecureClusterCapabilitiesTest {
         }
 
         assertThat(read("kafka-acl", 1)).containsExactly("allowed");
+    }
+
+    /// The leader first confirms its leadership with the other nodes.
+    @Test
+    void offsetBeyondTheLogEndIsOutOfRange() {
+        createTopic("beyond", 3);
+        var request = ReadRequest.newBuilder().setTopic(TopicRef.newBuilder().setName("beyond"));
+        request.getStartBuilder().setOffset(100);
+        var fetch = FetchServiceGrpc.newBlockingStub(cluster.channel(1));
+
+        await("the read is out of range")
+                .untilAsserted(
+                        () ->
+                                assertThatThrownBy(() -> fetch.read(request.build()))
+                                        .hasMessageStartingWith("OUT_OF_RANGE"));
     }
 
     @Test
