@@ -21,9 +21,11 @@ import java.util.Set;
 /// 3. A request that is larger than all else that its owner holds, or is partly received, may
 ///    exceed the share while all owners together exceed theirs by at most a sixteenth of the limit.
 ///    Every request can thus complete, and the excess is at most that plus one request. It does not
-///    reduce the shares of other owners.
+///    reduce the shares of other owners. Only one budget at a time may have such a request beyond
+///    its owner's share of the parent.
 /// 4. A complete request of `SYSTEM` may use the whole limit. If it is larger than three quarters
-///    of the limit, it is admitted as soon as that much is free.
+///    of the limit, it is admitted as soon as that much is free. It may exceed the limit by rule 3
+///    if only other owners keep it from fitting, and a large one has the first turn.
 ///
 /// Thread-safe. A continuation runs outside the lock, on any thread, and must not block.
 public final class MemoryBudget {
@@ -42,6 +44,16 @@ public final class MemoryBudget {
         /// Nothing is counted and nothing will run.
         REJECTED
     }
+
+    /// What the users and addresses have done since the previous [#pollActivity].
+    ///
+    /// @param refused those that [#tryAcquireWithinShare] has refused
+    /// @param progressing those that have released memory while the budget was filling
+    /// @param waiting those that have a queued request now
+    public record Activity(
+            Set<ResourceOwner> refused,
+            Set<ResourceOwner> progressing,
+            Set<ResourceOwner> waiting) {}
 
     /// A queued request for memory.
     public final class Waiter {
@@ -65,6 +77,7 @@ public final class MemoryBudget {
     public final class PartialRequest {
 
         private final long sizeBytes;
+        private volatile boolean hasExceeded;
 
         private PartialRequest(long sizeBytes) {
             this.sizeBytes = sizeBytes;
@@ -72,6 +85,18 @@ public final class MemoryBudget {
 
         long sizeBytes() {
             return sizeBytes;
+        }
+
+        void markExceeded() {
+            hasExceeded = true;
+        }
+
+        /// Returns whether this is a large request beyond its owner's share, and a request of
+        /// another owner or budget waits for it.
+        public boolean isDelayingOthers() {
+            return hasExceeded
+                    && sizeBytes > excessBytes(limitBytes())
+                    && pool.isExcessAwaited(owner);
         }
 
         /// Counts `bytes` more if they are admitted now.
@@ -103,7 +128,15 @@ public final class MemoryBudget {
     /// @param limitBytes the number of bytes that may be held at once; above 0
     /// @param parent is charged too, also for waiting requests that are already in memory
     public MemoryBudget(long limitBytes, @Nullable ParentMemoryBudget parent) {
-        this(new MemoryPool(limitBytes, parent), ResourceOwner.SYSTEM);
+        this(new MemoryPool(limitBytes, parent, false), ResourceOwner.SYSTEM);
+    }
+
+    /// Creates a budget that leaves a fifth of each owner's share of the parent to the other
+    /// budgets. Suits memory that is held for long, which would otherwise starve requests.
+    ///
+    /// @param limitBytes the number of bytes that may be held at once; above 0
+    public static MemoryBudget lowPriority(long limitBytes, ParentMemoryBudget parent) {
+        return new MemoryBudget(new MemoryPool(limitBytes, parent, true), ResourceOwner.SYSTEM);
     }
 
     private MemoryBudget(MemoryPool pool, ResourceOwner owner) {
@@ -149,7 +182,17 @@ public final class MemoryBudget {
     /// Counts the bytes if they fit into the owner's share. Suits memory that is held for long, or
     /// whose size has no other limit.
     public boolean tryAcquireWithinShare(long bytes) {
-        return pool.tryAcquireWithin(owner, bytes, 0);
+        return pool.tryAcquireWithinShare(owner, bytes);
+    }
+
+    /// Returns whether the bytes fit into the owner's share. Counts nothing.
+    public boolean hasSpace(long bytes) {
+        return pool.hasSpace(owner, bytes);
+    }
+
+    /// Returns whether the owner holds less than about a seventh of its share.
+    public boolean isAmple() {
+        return pool.isAmple(owner);
     }
 
     /// Counts the bytes of a small request ahead of its owner's waiting requests. One large request
@@ -202,6 +245,11 @@ public final class MemoryBudget {
     /// Returns who holds the memory, under the name `resource`.
     public ResourceUsage usage(String resource) {
         return ResourceUsage.of(resource, totals());
+    }
+
+    /// Returns the activity since the previous call. Only one caller may use it.
+    public Activity pollActivity() {
+        return pool.pollActivity();
     }
 
     /// Returns a snapshot of the bytes that each owner holds.

@@ -30,6 +30,11 @@ final class MemoryLedger {
         return shares.admits(owner, bytes);
     }
 
+    /// Returns the bytes that the owner's whole user or address holds within its share.
+    long sharedBy(ResourceOwner owner) {
+        return shares.usedBy(owner.withoutClientId());
+    }
+
     /// Counts bytes that the owner's share [admits][#admits].
     void addToShare(ResourceOwner owner, long bytes) {
         shares.add(owner, bytes);

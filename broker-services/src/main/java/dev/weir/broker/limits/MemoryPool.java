@@ -14,7 +14,10 @@ import org.slf4j.LoggerFactory;
 
 import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -37,15 +40,23 @@ final class MemoryPool {
 
     private static final long RETRY_MS = 10;
 
-    /// Partly received requests come first, because the others may need their memory. Of those, the
-    /// one that needs the least fits if any does.
+    /// An owner makes progress if it releases this fraction of the limit between two polls.
+    private static final int PROGRESS_DIVISOR = 100;
+
+    /// Bounds the owners whose activity is recorded between two polls.
+    private static final int MAX_RECORDED_OWNERS = 1_000;
+
+    /// The space that [#isAmple] requires, as a multiple of the owner's holding and in bytes.
+    private static final int AMPLE_FACTOR = 6;
+
+    private static final long AMPLE_BYTES = 1 << 20;
+
     private static final Comparator<Claim> ORDER =
-            Comparator.<Claim>comparingLong(
-                            claim -> claim.isStarted() ? claim.neededBytes() : Long.MAX_VALUE)
-                    .thenComparingLong(Claim::sequence);
+            Comparator.comparingLong(Claim::rank).thenComparingLong(Claim::sequence);
 
     private final long limitBytes;
     private final @Nullable ParentMemoryBudget parent;
+    private final boolean isLowPriority;
 
     @GuardedBy("this")
     private final MemoryLedger held;
@@ -62,6 +73,19 @@ final class MemoryPool {
     /// complete, so one request can always finish.
     @GuardedBy("this")
     private @Nullable PartialRequest exceeding;
+
+    /// Whether this budget has the right to overdraw the parent.
+    @GuardedBy("this")
+    private boolean isOverdrawing;
+
+    /// The bytes that each user or address has released since the last poll, while at least half of
+    /// the limit was in use.
+    @GuardedBy("this")
+    private final Map<ResourceOwner, Long> released = new HashMap<>();
+
+    /// The users and addresses that have been refused since the last poll.
+    @GuardedBy("this")
+    private final Set<ResourceOwner> refused = new HashSet<>();
 
     @GuardedBy("this")
     private final ArrayDeque<Runnable> admitted = new ArrayDeque<>();
@@ -102,20 +126,14 @@ final class MemoryPool {
     }
 
     /// A demand that waits.
-    record Claim(Demand demand, long sequence, Runnable continuation) {
+    ///
+    /// @param rank the position in the owner's queue, the lowest first
+    record Claim(Demand demand, long rank, long sequence, Runnable continuation) {}
 
-        boolean isStarted() {
-            return demand.isStarted();
-        }
-
-        long neededBytes() {
-            return demand.neededBytes();
-        }
-    }
-
-    MemoryPool(long limitBytes, @Nullable ParentMemoryBudget parent) {
+    MemoryPool(long limitBytes, @Nullable ParentMemoryBudget parent, boolean isLowPriority) {
         this.limitBytes = limitBytes;
         this.parent = parent;
+        this.isLowPriority = isLowPriority;
         this.held = new MemoryLedger(limitBytes);
         this.resident = new FairShare(limitBytes);
     }
@@ -133,15 +151,15 @@ final class MemoryPool {
         if (tryAcquire(Demand.of(owner, bytes))) {
             return Admission.ADMITTED;
         }
-        if (resident.used() == 0) {
+        boolean isFirst = resident.used() == 0;
+        if (isFirst && bytes <= limitBytes / EXCESS_DIVISOR) {
             addToParent(owner, bytes);
-        } else if (!resident.admits(owner, bytes) || !tryAddToParent(owner, bytes, bytes)) {
+        } else if (!(isFirst || resident.admits(owner, bytes))
+                || !tryAddToParent(owner, bytes, bytes)) {
             return Admission.REJECTED;
         }
         resident.add(owner, bytes);
-        enqueue(
-                new Claim(
-                        new Demand(owner, bytes, bytes, null, true), nextSequence++, continuation));
+        enqueue(newClaim(new Demand(owner, bytes, bytes, null, true), continuation));
         // It may fit now that the parent no longer decides, and no release may follow.
         scheduleRetry();
         return Admission.QUEUED;
@@ -150,7 +168,7 @@ final class MemoryPool {
     Claim await(Demand demand, Runnable continuation) {
         Claim claim;
         synchronized (this) {
-            claim = new Claim(demand, nextSequence++, continuation);
+            claim = newClaim(demand, continuation);
             if (tryAcquire(demand)) {
                 admitted.add(continuation);
             } else {
@@ -160,6 +178,16 @@ final class MemoryPool {
         }
         runAdmitted();
         return claim;
+    }
+
+    /// The request that exceeds its share comes first, and then those that are partly received,
+    /// because the others may need their memory. Of those, the one that needs the least fits if any
+    /// does.
+    @GuardedBy("this")
+    private Claim newClaim(Demand demand, Runnable continuation) {
+        long sequence = nextSequence++;
+        long rank = demand.isStarted() ? demand.neededBytes() : Long.MAX_VALUE;
+        return new Claim(demand, isExceeding(demand) ? -sequence : rank, sequence, continuation);
     }
 
     @GuardedBy("this")
@@ -193,6 +221,25 @@ final class MemoryPool {
         return fits;
     }
 
+    /// Counts the bytes if they fit into the owner's share, and otherwise records a refusal.
+    synchronized boolean tryAcquireWithinShare(ResourceOwner owner, long bytes) {
+        boolean fits = tryAcquireWithin(owner, bytes, 0);
+        if (!fits && refused.size() < MAX_RECORDED_OWNERS) {
+            refused.add(owner.withoutClientId());
+        }
+        return fits;
+    }
+
+    synchronized boolean hasSpace(ResourceOwner owner, long bytes) {
+        return fitsShare(owner, bytes)
+                && (parent == null || parent.admits(owner, bytes, isLowPriority));
+    }
+
+    synchronized boolean isAmple(ResourceOwner owner) {
+        return held.usedBytes() == 0
+                || hasSpace(owner, AMPLE_FACTOR * held.sharedBy(owner) + AMPLE_BYTES);
+    }
+
     synchronized void charge(ResourceOwner owner, long bytes) {
         held.add(owner, bytes);
         addToParent(owner, bytes);
@@ -201,9 +248,16 @@ final class MemoryPool {
     /// Returns whether a waiting request was admitted, whose continuation [#release] must run.
     synchronized boolean discharge(ResourceOwner owner, long bytes) {
         if (bytes != 0) {
+            if (held.usedBytes() >= limitBytes / 2 && released.size() < MAX_RECORDED_OWNERS) {
+                released.merge(owner.withoutClientId(), bytes, Long::sum);
+            }
             held.subtract(owner, bytes);
             if (parent != null) {
-                parent.subtract(owner, bytes);
+                parent.subtract(owner, bytes, isLowPriority);
+                if (isOverdrawing && isExcessSmall(0)) {
+                    isOverdrawing = false;
+                    parent.endOverdraft();
+                }
             }
         }
         return admitWaiting(MAX_REFUSALS);
@@ -215,11 +269,16 @@ final class MemoryPool {
         }
     }
 
-    /// Serves the owners in turn, one request at a time, and returns whether it admitted any.
+    /// Serves the owners in turn, one request at a time, and returns whether it admitted any. A
+    /// large request of a node or a super user has the first turn.
     @GuardedBy("this")
     private boolean admitWaiting(int maxRefusals) {
         boolean isAnyAdmitted = false;
         int refusals = 0;
+        var system = queues.size() > 1 ? queues.get(ResourceOwner.SYSTEM) : null;
+        if (system != null && system.first().demand().neededBytes() > limitBytes / EXCESS_DIVISOR) {
+            queues.putFirst(ResourceOwner.SYSTEM, system);
+        }
         while (refusals < Math.min(queues.size(), maxRefusals)) {
             var turn = queues.firstEntry();
             var queue = turn.getValue();
@@ -268,21 +327,60 @@ final class MemoryPool {
         boolean isSystem = owner.kind() == ResourceOwner.Kind.SYSTEM && demand.request() == null;
         boolean fits =
                 isSystem
-                        ? held.sharedBytes() + Math.min(bytes, limitBytes - limitBytes / 4)
-                                <= limitBytes
+                        ? fitsLimit(held.sharedBytes(), bytes)
                         : fitsShare(owner, demand.neededBytes());
         if (fits && (demand.isResident() || tryAddToParent(owner, bytes, demand.neededBytes()))) {
             held.addToShare(owner, bytes);
             return true;
         }
         isParentFull |= fits;
-        if (isSystem || !mayExceed(demand)) {
+        if ((isSystem && !fitsLimit(held.usedBy(owner), bytes)) || !mayExceed(demand)) {
             return false;
         }
-        exceeding = bytes < demand.neededBytes() ? demand.request() : null;
+        if (!demand.isResident() && !tryAddExcessToParent(demand)) {
+            isParentFull = true;
+            return false;
+        }
+        var request = demand.request();
+        exceeding = bytes < demand.neededBytes() ? request : null;
+        if (request != null) {
+            request.markExceeded();
+        }
         held.addToExcess(owner, bytes);
-        addToParent(owner, demand.isResident() ? 0 : bytes);
         return true;
+    }
+
+    /// Returns whether a complete request of `SYSTEM` fits beside `usedBytes`.
+    private boolean fitsLimit(long usedBytes, long bytes) {
+        return usedBytes + Math.min(bytes, limitBytes - limitBytes / 4) <= limitBytes;
+    }
+
+    /// The budget that overdraws the parent can always complete its request, and the others wait
+    /// with an excess that is small or within the parent, so they cannot deadlock.
+    @GuardedBy("this")
+    private boolean tryAddExcessToParent(Demand demand) {
+        if (parent == null
+                || tryAddToParent(demand.owner(), demand.bytes(), demand.neededBytes())) {
+            return true;
+        }
+        if (!isExcessSmall(demand.bytes())) {
+            isOverdrawing = isOverdrawing || parent.tryStartOverdraft();
+            if (!isOverdrawing) {
+                return false;
+            }
+        }
+        addToParent(demand.owner(), demand.bytes());
+        return true;
+    }
+
+    @GuardedBy("this")
+    private boolean isExcessSmall(long growthBytes) {
+        return held.excessBytes() + growthBytes <= limitBytes / EXCESS_DIVISOR;
+    }
+
+    @GuardedBy("this")
+    private boolean isExceeding(Demand demand) {
+        return exceeding != null && exceeding.equals(demand.request());
     }
 
     @GuardedBy("this")
@@ -292,21 +390,37 @@ final class MemoryPool {
 
     @GuardedBy("this")
     private boolean mayExceed(Demand demand) {
-        if (exceeding != null && exceeding.equals(demand.request())) {
-            return true;
+        return isExceeding(demand)
+                || (isExcessSmall(0) && held.sharedBytes() <= limitBytes && needsExcess(demand));
+    }
+
+    /// Returns whether waiting for the owner's other requests may not be enough.
+    @GuardedBy("this")
+    private boolean needsExcess(Demand demand) {
+        return demand.isStarted() || held.usedBy(demand.owner()) < demand.neededBytes();
+    }
+
+    /// Returns whether a request of another owner or budget waits for the excess of this owner.
+    synchronized boolean isExcessAwaited(ResourceOwner owner) {
+        if (isExcessSmall(0) || held.excessOf(owner) == 0) {
+            return false;
         }
-        return held.excessBytes() <= limitBytes / EXCESS_DIVISOR
-                && held.sharedBytes() <= limitBytes
-                && (demand.isStarted() || held.usedBy(demand.owner()) < demand.neededBytes());
+        for (var queue : queues.values()) {
+            var demand = queue.first().demand();
+            if (!demand.owner().equals(owner) && needsExcess(demand)) {
+                return true;
+            }
+        }
+        return isOverdrawing && parent != null && parent.isOverdraftAwaited();
     }
 
     private boolean tryAddToParent(ResourceOwner owner, long bytes, long neededBytes) {
-        return parent == null || parent.tryAdd(owner, bytes, neededBytes);
+        return parent == null || parent.tryAdd(owner, bytes, neededBytes, isLowPriority);
     }
 
     private void addToParent(ResourceOwner owner, long bytes) {
         if (parent != null) {
-            parent.add(owner, bytes);
+            parent.add(owner, bytes, isLowPriority);
         }
     }
 
@@ -342,6 +456,18 @@ final class MemoryPool {
 
     synchronized Set<ResourceOwner> waitingOwners() {
         return new TreeSet<>(queues.keySet());
+    }
+
+    synchronized MemoryBudget.Activity pollActivity() {
+        released.values().removeIf(bytes -> bytes < limitBytes / PROGRESS_DIVISOR);
+        var waiting = new HashSet<ResourceOwner>();
+        queues.keySet().forEach(owner -> waiting.add(owner.withoutClientId()));
+        var activity =
+                new MemoryBudget.Activity(
+                        new HashSet<>(refused), new HashSet<>(released.keySet()), waiting);
+        released.clear();
+        refused.clear();
+        return activity;
     }
 
     synchronized long usedBytes() {

@@ -21,6 +21,15 @@ public final class OverloadErrors {
                         "at most " + budget.limitBytes() + " bytes in flight");
     }
 
+    /// Returns the error for a call that does not fit into the memory for connections.
+    public static ApiError ofCalls() {
+        return ApiError.of(
+                        ErrorReason.NODE_OVERLOADED,
+                        "the node has no memory for another call of this user; close unused streams"
+                                + " and connections, or increase WEIR_HEAP")
+                .withViolation("WEIR_HEAP", "the user's share of the memory for connections");
+    }
+
     /// Returns the error for a response that does not fit into the memory for responses.
     public static ApiError ofResponses(ResponseMemoryLimiter memory, long responseBytes) {
         return ApiError.of(

@@ -2,8 +2,8 @@
 package dev.weir.broker.limits;
 
 /// Charges the network buffers of one connection or call to its owner: the bytes that the node has
-/// received and has not taken up yet. Backpressure cannot limit their sum, because they have
-/// already arrived, so the caller ends the connection or call if they do not fit.
+/// received and has not taken up yet. They cannot wait for memory. The node therefore receives less
+/// at a time as the owner's share fills, and ends the connection or call only if that does not fit.
 ///
 /// Not thread-safe.
 public final class ReceiveBufferAccount {

@@ -15,17 +15,15 @@ public final class TopicMemory {
     /// The name of this resource in a [ResourceUsage].
     public static final String RESOURCE = "topics";
 
-    /// The estimated memory of a replica that is in use, as measured with many partitions.
-    public static final int REPLICA_BYTES = 23 * 1024;
+    /// The heap that a replica takes while it is in use, including its metadata.
+    public static final int REPLICA_BYTES = 10 * 1024;
 
     private TopicMemory() {}
 
-    /// Returns the number of replicas that fit half of a heap, up to the fixed limit of a broker.
-    public static int maxReplicas(long heapBytes) {
+    /// Returns the number of replicas that fit into `bytes`, up to the fixed limit of a broker.
+    public static int maxReplicas(long bytes) {
         return Math.clamp(
-                heapBytes / 2 / REPLICA_BYTES,
-                1,
-                ControllerSettings.DEFAULT.maxReplicasPerBroker());
+                bytes / REPLICA_BYTES, 1, ControllerSettings.DEFAULT.maxReplicasPerBroker());
     }
 
     /// Returns the memory of a node's replicas and the users that own most of them. Other owners

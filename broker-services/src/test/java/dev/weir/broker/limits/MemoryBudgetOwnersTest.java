@@ -210,6 +210,82 @@ class MemoryBudgetOwnersTest {
         assertThat(parent.usage("test").usedBytes()).isZero();
     }
 
+    @Test
+    void longLivedMemoryLeavesPartOfItsOwnersShareToRequests() {
+        var parent = new ParentMemoryBudget(1_000);
+        var sessions = MemoryBudget.lowPriority(10_000, parent).forOwner(LARGE);
+        boolean isAdmitted = true;
+        while (isAdmitted) {
+            isAdmitted = sessions.tryAcquireWithinShare(10);
+        }
+
+        assertThat(new MemoryBudget(1_000, parent).forOwner(LARGE).tryAcquireWithinShare(150))
+                .isTrue();
+        assertThat(sessions.forOwner(SMALL).tryAcquireWithinShare(100)).isTrue();
+    }
+
+    @Test
+    void backpressureLeavesSpaceForItsOwnersNewConnections() {
+        var parent = new ParentMemoryBudget(10_000);
+        var requests = new MemoryBudget(100_000, parent).forOwner(LARGE);
+        var connections = MemoryBudget.lowPriority(100_000, parent).forOwner(LARGE);
+
+        for (int i = 0; i < 60; i++) {
+            requests.release(requests.usedBytes());
+            boolean isAdmitted = true;
+            while (isAdmitted) {
+                isAdmitted = requests.tryAcquireWithinShare(10);
+            }
+
+            assertThat(connections.tryAcquireWithinShare(100)).isTrue();
+        }
+    }
+
+    @Test
+    void reservationWaitsForAnOwnerThatCameFirstAndLeavesMemoryForOthers() {
+        var parent = new ParentMemoryBudget(1_000);
+        var child = new MemoryBudget(10_000, parent);
+        assertThat(child.forOwner(LARGE).tryAcquireWithinShare(600)).isTrue();
+
+        parent.reserve(500);
+
+        assertThat(child.forOwner(LARGE).hasSpace(1)).isFalse();
+        assertThat(child.forOwner(SMALL).hasSpace(80)).isTrue();
+        child.forOwner(LARGE).release(600);
+        assertThat(child.forOwner(LARGE).hasSpace(400)).isTrue();
+        assertThat(child.forOwner(LARGE).hasSpace(401)).isFalse();
+    }
+
+    @Test
+    void onlyOneBudgetAtATimeOverdrawsTheParent() {
+        var parent = new ParentMemoryBudget(2_000);
+        var first = new MemoryBudget(1_000, parent).forOwner(LARGE);
+        var second = new MemoryBudget(1_000, parent).forOwner(SMALL);
+        var request = first.partialRequest(5_000);
+        assertThat(request.tryGrow(0, 4_000)).isTrue();
+        assertThat(request.isDelayingOthers()).isFalse();
+
+        second.await(5_000, () -> ran.add("second"));
+
+        assertThat(ran).isEmpty();
+        assertThat(request.isDelayingOthers()).isTrue();
+        assertThat(request.tryGrow(4_000, 1_000)).isTrue();
+        first.release(5_000);
+        await("the second request").until(() -> ran.contains("second"));
+    }
+
+    @Test
+    void superUsersLargeRequestDoesNotWaitBehindUsers() {
+        assertThat(large.tryAcquire(700)).isTrue();
+        assertThat(small.tryAcquire(5_000)).isTrue();
+        small.await(5_000, () -> ran.add("user"));
+        budget.await(5_000, () -> ran.add("super user"));
+
+        small.release(5_000);
+
+        assertThat(ran).containsExactly("super user");
+    }
+
     /// A request that arrives in steps, and is released one step after it is complete.
     private final class Upload implements Runnable {
 

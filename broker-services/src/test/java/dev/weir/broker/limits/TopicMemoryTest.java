@@ -9,10 +9,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Tests how the heap size limits the number of a node's replicas.
 class TopicMemoryTest {
 
-    /// With `-Xmx512m`, the JVM reports a usable heap of at least 455 MiB.
     @ParameterizedTest
-    @CsvSource({"64, 1424", "256, 5698", "455, 10000", "65536, 10000"})
-    void replicasFitHalfOfTheHeap(long heapMib, int expected) {
-        assertThat(TopicMemory.maxReplicas(heapMib << 20)).isEqualTo(expected);
+    @CsvSource({"0, 1", "10, 1024", "100, 10000", "65536, 10000"})
+    void replicasFitTheirMemory(long memoryMib, int expected) {
+        assertThat(TopicMemory.maxReplicas(memoryMib << 20)).isEqualTo(expected);
     }
 }
