@@ -7,21 +7,47 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
-/// Lists the limited resources of a node, so that its status can name their largest owners.
-/// Thread-safe.
+/// Lists the limited resources of a node, so that its status can name their largest owners. A
+/// resource is added for the life of the node, and its supplier is called on any thread and must
+/// not block. Thread-safe.
 public final class ResourceUsageRegistry {
 
-    private final List<Supplier<ResourceUsage>> resources = new CopyOnWriteArrayList<>();
+    /// A budget and the name that operators see.
+    public record NamedBudget(String name, MemoryBudget budget) {}
 
-    /// Adds a resource for the life of the node.
-    ///
-    /// @param usage called on any thread, and must not block
+    private final List<Supplier<ResourceUsage>> resources = new CopyOnWriteArrayList<>();
+    private final List<Supplier<ResourceUsage>> durable = new CopyOnWriteArrayList<>();
+    private final List<NamedBudget> budgets = new CopyOnWriteArrayList<>();
+
+    /// Adds a kind of durable state, of which an owner at its share is refused more.
     public void register(Supplier<ResourceUsage> usage) {
+        resources.add(usage);
+        durable.add(usage);
+    }
+
+    /// Adds a budget for memory that is held only while a client is connected.
+    public void registerBudget(String name, MemoryBudget budget) {
+        resources.add(() -> budget.usage(name));
+        budgets.add(new NamedBudget(name, budget));
+    }
+
+    /// Adds a resource that is listed, but does not affect the cluster's health.
+    public void registerUnmonitored(Supplier<ResourceUsage> usage) {
         resources.add(usage);
     }
 
     /// Returns the current usage of every resource, in the order of registration.
     public List<ResourceUsage> snapshot() {
         return resources.stream().map(Supplier::get).toList();
+    }
+
+    /// Returns the current usage of the durable state.
+    public List<ResourceUsage> durableState() {
+        return durable.stream().map(Supplier::get).toList();
+    }
+
+    /// Returns the budgets that [#registerBudget] has added.
+    public List<NamedBudget> budgets() {
+        return List.copyOf(budgets);
     }
 }

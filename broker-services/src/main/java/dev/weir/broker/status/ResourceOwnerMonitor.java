@@ -4,6 +4,7 @@ package dev.weir.broker.status;
 import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.group.core.GroupMemoryBudget;
+import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.ResourceUsageRegistry;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
@@ -22,14 +23,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// Reports the users and clients that stay at their share of one of this node's memory limits, so
+/// Reports the users and clients that are at their share of one of this node's memory limits, so
 /// that the cluster's health names them.
 ///
-/// A budget for requests is often full for a moment under an ordinary load. An owner therefore
-/// gains a point for each sample in which it is at its share, and loses two for every other. It is
-/// reported from [#REPORTED_POINTS] until it has none left. Thread-safe; never blocks.
+/// An owner at its share of durable state is reported at once. A full budget for requests, however,
+/// is ordinary backpressure. It counts only while its largest owner is refused, makes no progress,
+/// or holds its share while another owner waits. That owner gains a point for each such sample, and
+/// loses two for every other. It is reported from [#REPORTED_POINTS] until it has none left.
+///
+/// Thread-safe; never blocks.
 public final class ResourceOwnerMonitor {
 
     /// Together with the period, 15 seconds.
@@ -52,7 +57,8 @@ public final class ResourceOwnerMonitor {
     /// Used only by the timer thread.
     private final Map<Key, Series> series = new LinkedHashMap<>();
 
-    private volatile Optional<NodeProblem> problem = Optional.empty();
+    /// The percentages of the budgets whose owners are reported, as of the latest sample.
+    private volatile Map<Key, Long> reported = Map.of();
 
     public ResourceOwnerMonitor(ResourceUsageRegistry resources) {
         this.resources = resources;
@@ -69,24 +75,34 @@ public final class ResourceOwnerMonitor {
                         });
     }
 
-    /// Returns the problem as of the latest sample.
+    /// Returns the current problem. Reads the usage of all durable state.
     public Optional<NodeProblem> problem() {
-        return problem;
+        var percents = new LinkedHashMap<Key, Long>();
+        for (var usage : resources.durableState()) {
+            percents.putAll(largest(usage, holding -> isAtShare(usage, holding)));
+        }
+        percents.putAll(reported);
+        return describe(percents);
     }
 
     void sample() {
         var percents = new LinkedHashMap<Key, Long>();
-        for (var usage : resources.snapshot()) {
-            for (var holding : atShare(usage)) {
-                percents.put(
-                        new Key(usage.resource(), holding.owner()),
-                        Math.round(100.0 * holding.amount() / usage.limitBytes()));
-            }
+        for (var each : resources.budgets()) {
+            var usage = each.budget().usage(each.name());
+            var activity = each.budget().pollActivity();
+            percents.putAll(largest(usage, holding -> isLimited(usage, holding, activity)));
         }
         percents.keySet().forEach(key -> series.putIfAbsent(key, new Series(0, false, 0)));
         series.replaceAll((key, before) -> next(before, percents.get(key)));
         series.values().removeIf(each -> each.points() <= 0);
-        problem = describe();
+        var current = new LinkedHashMap<Key, Long>();
+        series.forEach(
+                (key, each) -> {
+                    if (each.isReported()) {
+                        current.put(key, each.percent());
+                    }
+                });
+        reported = current;
     }
 
     private static Series next(Series before, @Nullable Long percent) {
@@ -97,18 +113,45 @@ public final class ResourceOwnerMonitor {
         return new Series(points, before.isReported() || points == REPORTED_POINTS, percent);
     }
 
-    /// Returns the largest owner and the largest client id, if they are at their share. A client id
-    /// stands for its address.
-    private static List<Holding> atShare(ResourceUsage usage) {
+    /// Returns the percentages of the largest owner and the largest client id, if they match. A
+    /// client id stands for its address if it holds most of it.
+    private static Map<Key, Long> largest(ResourceUsage usage, Predicate<Holding> matches) {
         var clients =
-                usage.clientIds().stream().limit(1).filter(each -> isAtShare(usage, each)).toList();
+                usage.clientIds().stream()
+                        .limit(1)
+                        .filter(each -> 2 * each.amount() > amountOfAddress(usage, each))
+                        .filter(matches)
+                        .toList();
         var addresses = clients.stream().map(each -> each.owner().withoutClientId()).toList();
         var owners =
                 usage.owners().stream()
                         .limit(1)
-                        .filter(each -> isAtShare(usage, each))
+                        .filter(matches)
                         .filter(each -> !addresses.contains(each.owner()));
-        return Stream.concat(owners, clients.stream()).toList();
+        var percents = new LinkedHashMap<Key, Long>();
+        for (var holding : Stream.concat(owners, clients.stream()).toList()) {
+            percents.put(
+                    new Key(usage.resource(), holding.owner()),
+                    Math.round(100.0 * holding.amount() / usage.limitBytes()));
+        }
+        return percents;
+    }
+
+    private static long amountOfAddress(ResourceUsage usage, Holding client) {
+        return usage.owners().stream()
+                .filter(each -> each.owner().equals(client.owner().withoutClientId()))
+                .mapToLong(Holding::amount)
+                .sum();
+    }
+
+    private static boolean isLimited(
+            ResourceUsage usage, Holding holding, MemoryBudget.Activity activity) {
+        var owner = holding.owner().withoutClientId();
+        return activity.refused().contains(owner)
+                || (isAtShare(usage, holding)
+                        && (!activity.progressing().contains(owner)
+                                || activity.waiting().stream()
+                                        .anyMatch(other -> !other.equals(owner))));
     }
 
     private static boolean isAtShare(ResourceUsage usage, Holding holding) {
@@ -125,15 +168,12 @@ public final class ResourceOwnerMonitor {
                 : !share.admits(holding.owner(), probeBytes);
     }
 
-    private Optional<NodeProblem> describe() {
+    private static Optional<NodeProblem> describe(Map<Key, Long> percents) {
         var byOwner = new LinkedHashMap<ResourceOwner, List<String>>();
-        series.forEach(
-                (key, each) -> {
-                    if (each.isReported()) {
+        percents.forEach(
+                (key, percent) ->
                         byOwner.computeIfAbsent(key.owner(), _ -> new ArrayList<>())
-                                .add(each.percent() + "% of " + key.resource());
-                    }
-                });
+                                .add(percent + "% of " + key.resource()));
         if (byOwner.isEmpty()) {
             return Optional.empty();
         }

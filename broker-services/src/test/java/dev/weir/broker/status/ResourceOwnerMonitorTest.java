@@ -5,6 +5,7 @@ import static dev.weir.broker.status.ResourceOwnerMonitor.REPORTED_POINTS;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.ResourceUsageRegistry;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
@@ -22,11 +23,13 @@ class ResourceOwnerMonitorTest {
     private static final ResourceOwner ALICE = ResourceOwner.user("alice");
 
     private final FairShare share = new FairShare(1_000);
+    private final MemoryBudget requests = new MemoryBudget(1_000).forOwner(ALICE);
     private final ResourceOwnerMonitor monitor;
 
     ResourceOwnerMonitorTest() {
         var resources = new ResourceUsageRegistry();
         resources.register(() -> ResourceUsage.of("consumer-groups", share));
+        resources.registerBudget("produce-requests", requests);
         monitor = new ResourceOwnerMonitor(resources);
     }
 
@@ -48,12 +51,22 @@ class ResourceOwnerMonitorTest {
         share.add(ResourceOwner.user("bob"), 50);
         fill(ALICE);
 
-        assertThat(messageAfter(REPORTED_POINTS - 1)).isEmpty();
-        assertThat(messageAfter(1))
+        assertThat(messageAfter(0))
                 .contains("memory is at its limit for user \"alice\", with 76% of consumer-groups");
         assertThat(monitor.problem().orElseThrow().severity()).isEqualTo(Severity.DEGRADED);
 
         share.add(ALICE, -200);
+        assertThat(messageAfter(0)).isEmpty();
+    }
+
+    @Test
+    void namesAUserThatHoldsABudgetWithoutProgress() {
+        requests.charge(800);
+
+        assertThat(messageAfter(REPORTED_POINTS - 1)).isEmpty();
+        assertThat(messageAfter(1).orElseThrow()).endsWith("with 80% of produce-requests");
+
+        requests.release(800);
         assertThat(messageAfter(2)).isPresent();
         assertThat(messageAfter(1)).isEmpty();
     }
@@ -61,11 +74,44 @@ class ResourceOwnerMonitorTest {
     @Test
     void ignoresABudgetThatIsFullOnlyNowAndThen() {
         for (int i = 0; i < 20; i++) {
-            fill(ALICE);
+            requests.charge(800);
             assertThat(messageAfter(2)).isEmpty();
-            share.add(ALICE, -share.used());
+            requests.release(800);
             assertThat(messageAfter(1)).isEmpty();
         }
+    }
+
+    @Test
+    void ignoresBackpressureUntilAnotherUserWaits() {
+        requests.charge(800);
+        assertThat(messageAfterProgress(4 * REPORTED_POINTS)).isEmpty();
+
+        var bob = requests.forOwner(ResourceOwner.user("bob"));
+        bob.charge(5_000);
+        bob.await(5_000, () -> {});
+        requests.charge(6_000);
+        assertThat(messageAfterProgress(REPORTED_POINTS).orElseThrow()).contains("alice");
+    }
+
+    @Test
+    void namesAUserThatIsRefused() {
+        requests.charge(500);
+
+        for (int i = 0; i < REPORTED_POINTS; i++) {
+            assertThat(requests.tryAcquireWithinShare(400)).isFalse();
+            monitor.sample();
+        }
+
+        assertThat(messageAfter(0).orElseThrow()).endsWith("with 50% of produce-requests");
+    }
+
+    private Optional<String> messageAfterProgress(int samples) {
+        for (int i = 0; i < samples; i++) {
+            requests.release(100);
+            requests.charge(100);
+            monitor.sample();
+        }
+        return messageAfter(0);
     }
 
     @Test
