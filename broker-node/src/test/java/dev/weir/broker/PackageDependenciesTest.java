@@ -45,7 +45,7 @@ class PackageDependenciesTest {
                     "error: config",
                     "security: config error metadata metrics",
                     "tls: config error metrics problem security",
-                    "admission: metrics security tls",
+                    "admission: limits metrics security tls",
                     "limits: error metrics security",
                     "metadata:",
                     // Inter-node communication, which uses gRPC regardless of the client's

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Objects;
 
-/// Decides when to close a Kafka connection because it is idle, its client has stopped reading
-/// responses, or a partial request that holds memory arrives too slowly.
+/// Decides when to close a Kafka connection because it is idle or its client has stopped reading
+/// responses.
 ///
 /// Not thread-safe: used only on the connection's event loop. Times are monotonic milliseconds.
 final class ConnectionTimeouts {
@@ -18,11 +18,6 @@ final class ConnectionTimeouts {
 
     /// How long a response may wait without the client reading any of it.
     private static final long WRITE_STALL_TIMEOUT_MS = 60_000;
-
-    /// The grace period before a partial request must arrive at [#MIN_BYTES_PER_MS].
-    private static final long REQUEST_GRACE_MS = 15_000;
-
-    private static final long MIN_BYTES_PER_MS = 64;
 
     private long lastActiveMs;
     private long lastWriteProgressMs;
@@ -53,18 +48,6 @@ final class ConnectionTimeouts {
         }
         return nowMs - lastWriteProgressMs > WRITE_STALL_TIMEOUT_MS
                 || (pendingResponses == 0 && nowMs - lastActiveMs > IDLE_TIMEOUT_MS);
-    }
-
-    /// Returns whether a partially received request is behind the minimum rate.
-    static boolean isTooSlow(RequestFrame frame, long nowMs) {
-        long lateMs = nowMs - frame.waitStartMs() - REQUEST_GRACE_MS;
-        return frame.bytesSinceWaitStart() < lateMs * MIN_BYTES_PER_MS;
-    }
-
-    /// Returns whether a partially received request is ahead of the minimum rate. Its measurement
-    /// must then restart, so that a client cannot send most of a large request and then hold it.
-    static boolean isAhead(RequestFrame frame, long nowMs) {
-        return frame.bytesSinceWaitStart() > (nowMs - frame.waitStartMs()) * MIN_BYTES_PER_MS;
     }
 
     private static @Nullable PendingWrite pendingWrite(Channel channel) {

@@ -2,9 +2,11 @@
 package dev.weir.broker.kafka;
 
 import dev.weir.broker.admission.ConnectionSlot;
+import dev.weir.broker.admission.ReceiveBufferLimiter;
+import dev.weir.broker.limits.ArrivalMonitor;
+import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
-import dev.weir.broker.limits.ReceiveBufferAccount;
 import dev.weir.broker.net.ClientConnectionRegistry;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.ResourceOwner;
@@ -74,8 +76,10 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     /// Received bytes that have not been processed yet.
     private final ArrayDeque<ByteBuf> inbound = new ArrayDeque<>();
 
-    /// The charge for `inbound`; null while that is empty.
-    private @Nullable ReceiveBufferAccount inboundAccount;
+    /// The capacity of the buffers in `inbound`.
+    private long inboundBytes;
+
+    private @Nullable ReceiveBufferLimiter buffers;
 
     private final ConnectionLogin.@Nullable Shared logins;
 
@@ -91,6 +95,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     private boolean isStopping;
     private boolean isOpen;
     private boolean isIdentified;
+    private boolean isArrivalCheckScheduled;
     private final ConnectionTimeouts timeouts = new ConnectionTimeouts(StreamTimer.nowMs());
     private @Nullable ChannelHandlerContext handlerContext;
 
@@ -122,6 +127,9 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         handlerContext = ctx;
         ctx.pipeline()
                 .addBefore(ctx.name(), null, new FlushConsolidationHandler(MAX_FLUSHES, true));
+        buffers =
+                ReceiveBufferLimiter.install(
+                        ctx.channel(), this::bufferBudget, frames::expectedBytes);
         isOpen = true;
         streams.add(this);
 
@@ -207,7 +215,14 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
             return;
         }
         inbound.add(bytes);
+        inboundBytes += bytes.capacity();
         processInbound();
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+        chargeInbound();
+        ctx.fireChannelReadComplete();
     }
 
     @Override
@@ -224,11 +239,11 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         isProcessing = true;
         while (!isStopping) {
             startNext();
-            setReadPaused(
+            isReadPaused =
                     frames.isWaiting()
                             || next != null
                             || isFull()
-                            || (login != null && login.isBusy()));
+                            || (login != null && login.isBusy());
             if (isReadPaused) {
                 break;
             }
@@ -242,57 +257,73 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
                     onFrame(frame);
                 }
             } else {
-                inbound.remove().release();
+                removeInbound();
             }
         }
         isProcessing = false;
         chargeInbound();
+        scheduleArrivalCheck();
         handlerContext().channel().config().setAutoRead(!isReadPaused || isStopping);
     }
 
     /// Charges the buffers that remain while reading is paused, and disconnects if they do not fit.
-    /// Those of clients that have not logged in are limited by the number of such connections.
     private void chargeInbound() {
         while (!inbound.isEmpty() && !inbound.element().isReadable()) {
-            inbound.remove().release();
+            removeInbound();
         }
-        if (inbound.isEmpty()) {
-            discardInbound();
-            return;
-        }
-        if (login != null && login.isRestricted()) {
-            return;
-        }
-        if (inboundAccount == null) {
-            inboundAccount = new ReceiveBufferAccount(context.buffers().forOwner(owner()));
-        }
-        if (!inboundAccount.update(inbound.stream().mapToLong(ByteBuf::capacity).sum())) {
-            LOG.atWarn()
-                    .addKeyValue("client", caller.address())
-                    .log(
-                            "Closing the connection of a Kafka client: too many connections of its"
-                                    + " user have requests that wait to be read. Use fewer"
-                                    + " connections, or increase WEIR_HEAP");
+        if (!Objects.requireNonNull(buffers).update(inboundBytes) && !isStopping) {
             discardInbound();
             disconnect("request", "no memory for the unread requests");
         }
     }
 
+    private @Nullable MemoryBudget bufferBudget() {
+        return login != null && login.isRestricted() ? null : context.buffers().forOwner(owner());
+    }
+
+    private void removeInbound() {
+        var bytes = inbound.remove();
+        inboundBytes -= bytes.capacity();
+        bytes.release();
+    }
+
     private void discardInbound() {
-        inbound.forEach(ByteBuf::release);
-        inbound.clear();
-        if (inboundAccount != null) {
-            inboundAccount.shrinkTo(0);
-            inboundAccount = null;
+        while (!inbound.isEmpty()) {
+            removeInbound();
         }
     }
 
-    private void setReadPaused(boolean isPaused) {
-        var partial = frames.partialFrame();
-        if (isReadPaused && !isPaused && partial != null) {
-            partial.startWaiting(StreamTimer.nowMs());
+    private void scheduleArrivalCheck() {
+        if (isOpen && !isArrivalCheckScheduled && frames.isReceiving()) {
+            isArrivalCheckScheduled = true;
+            var _ =
+                    handlerContext()
+                            .executor()
+                            .schedule(
+                                    this::checkArrival,
+                                    ArrivalMonitor.CHECK_INTERVAL_MS,
+                                    TimeUnit.MILLISECONDS);
         }
-        isReadPaused = isPaused;
+    }
+
+    /// A pause counts against the client only if the client causes it by not reading its responses,
+    /// and others wait for the memory of its request.
+    private void checkArrival() {
+        isArrivalCheckScheduled = false;
+        boolean isCounted =
+                !isReadPaused
+                        || (!handlerContext().channel().isWritable() && frames.isDelayingOthers());
+        if (frames.isReceiving() && isCounted && frames.checkArrival()) {
+            LOG.atWarn()
+                    .addKeyValue("client", caller.address())
+                    .log(
+                            "Closing the connection of a Kafka client that sends its request too"
+                                    + " slowly");
+            context.metrics().kafkaClosed("slow_request");
+            var _ = handlerContext().close();
+        } else {
+            scheduleArrivalCheck();
+        }
     }
 
     private boolean isFull() {
@@ -428,19 +459,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         if (throttle.isReadPaused()) {
             timeouts.recordActivity(StreamTimer.nowMs());
         }
-        var partial = isReadPaused ? null : frames.partialFrame();
-        if (partial != null && ConnectionTimeouts.isAhead(partial, StreamTimer.nowMs())) {
-            partial.startWaiting(StreamTimer.nowMs());
-        }
-        if (partial != null && ConnectionTimeouts.isTooSlow(partial, StreamTimer.nowMs())) {
-            LOG.atWarn()
-                    .addKeyValue("client", caller.address())
-                    .log(
-                            "Closing the connection of a Kafka client that sends its request too"
-                                    + " slowly");
-            context.metrics().kafkaClosed("slow_request");
-            var _ = ctx.close();
-        } else if (timeouts.isExpired(ctx.channel(), responses.size(), StreamTimer.nowMs())) {
+        if (timeouts.isExpired(ctx.channel(), responses.size(), StreamTimer.nowMs())) {
             LOG.debug(
                     "Closing the connection of Kafka client {} because it is idle or stalled",
                     caller.address());

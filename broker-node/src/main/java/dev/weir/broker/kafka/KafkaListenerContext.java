@@ -16,6 +16,7 @@ import java.util.concurrent.Executor;
 /// @param state determines whether connections are accepted
 /// @param memory the listener's memory budgets
 /// @param buffers is charged for what was read from a connection before reading was paused
+/// @param slowRequests takes over the Produce requests of clients that arrive slowly
 /// @param quotas throttles produce and fetch requests
 /// @param workers a bounded pool for CPU-intensive work
 /// @param admin a bounded pool for work that may block
@@ -26,6 +27,7 @@ public record KafkaListenerContext(
         AuthenticationService authentication,
         ListenerMemoryBudgets memory,
         MemoryBudget buffers,
+        MemoryBudget slowRequests,
         QuotaEnforcer quotas,
         Executor workers,
         Executor admin,

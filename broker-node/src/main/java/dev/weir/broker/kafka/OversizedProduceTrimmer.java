@@ -31,6 +31,9 @@ final class OversizedProduceTrimmer {
     /// The part of the capacity that is reserved for the fields after the last kept batch.
     private static final int STRUCTURE_BYTES = 512 << 10;
 
+    /// The most that can precede the first batch: a client id, a transactional id and a topic.
+    private static final int HEADER_BYTES = 128 << 10;
+
     private static final int MAX_SKIPPED = 10_000;
     private static final int MAX_TAGS = 100;
     private static final int COMPACT_VERSION = 9;
@@ -224,6 +227,11 @@ final class OversizedProduceTrimmer {
                     .setErrorMessage(
                             "the batch has %d bytes, but no topic accepts more than %d; send smaller records"
                                     .formatted(sizeBytes, PartitionContext.MAX_BATCH_BYTES));
+        } else if (sizeBytes > maxBatchBytes - HEADER_BYTES) {
+            result.setErrorCode(Errors.MESSAGE_TOO_LARGE.code())
+                    .setErrorMessage(
+                            "the batch has %d bytes, but the node has memory for only %d; send smaller records, or increase WEIR_HEAP"
+                                    .formatted(sizeBytes, maxBatchBytes - HEADER_BYTES));
         } else {
             result.setErrorCode(Errors.REQUEST_TIMED_OUT.code())
                     .setErrorMessage(

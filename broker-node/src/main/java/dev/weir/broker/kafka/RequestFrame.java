@@ -20,7 +20,7 @@ final class RequestFrame {
 
     /// Up to this size, the array grows in large steps, so that ordinary requests are hardly
     /// copied.
-    private static final int MAX_ORDINARY_BYTES = 2 << 20;
+    static final int MAX_ORDINARY_BYTES = 2 << 20;
 
     private static final int ORDINARY_GROWTH_FACTOR = 8;
 
@@ -31,8 +31,6 @@ final class RequestFrame {
     private byte[] bytes;
     private int storedBytes;
     private int receivedBytes;
-    private long waitStartMs;
-    private int bytesAtWaitStart;
 
     /// Creates a frame.
     ///
@@ -40,18 +38,12 @@ final class RequestFrame {
     /// @param sizeBytes the length that the client announced
     /// @param capacityBytes the number of bytes to keep; below `sizeBytes` only for Produce
     /// @param memory must be charged for [#arrayBytesFor] before each [#append]
-    RequestFrame(
-            short apiKey,
-            int sizeBytes,
-            int capacityBytes,
-            RequestMemoryTracker memory,
-            long nowMs) {
+    RequestFrame(short apiKey, int sizeBytes, int capacityBytes, RequestMemoryTracker memory) {
         this.sizeBytes = sizeBytes;
         this.capacityBytes = capacityBytes;
         this.memory = memory;
         this.oversized =
                 capacityBytes < sizeBytes ? new OversizedProduceTrimmer(capacityBytes) : null;
-        this.waitStartMs = nowMs;
         this.bytes = new byte[Short.BYTES];
         ByteBuffer.wrap(bytes).putShort(apiKey);
         storedBytes = Short.BYTES;
@@ -71,20 +63,13 @@ final class RequestFrame {
         return oversized;
     }
 
-    /// Restarts the measurement of the arrival rate, after a period in which reading was paused.
-    void startWaiting(long nowMs) {
-        waitStartMs = nowMs;
-        bytesAtWaitStart = receivedBytes;
+    int receivedBytes() {
+        return receivedBytes;
     }
 
-    /// Returns when the measurement of the arrival rate started, in monotonic milliseconds.
-    long waitStartMs() {
-        return waitStartMs;
-    }
-
-    /// Returns the number of bytes received since [#waitStartMs].
-    int bytesSinceWaitStart() {
-        return receivedBytes - bytesAtWaitStart;
+    /// Returns the number of bytes that fit without growing the array.
+    int freeBytes() {
+        return Math.min(bytes.length - storedBytes, sizeBytes - receivedBytes);
     }
 
     /// Returns the size that the array has after `source` has been appended: at most eight times

@@ -1,29 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.broker.limits.ArrivalMonitor;
 import dev.weir.broker.limits.MemoryBudget;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.Executor;
 
-/// Acquires the memory of one [RequestFrame] in steps, as its array grows.
+/// Acquires the memory of one [RequestFrame] in steps, as its array grows, and decides whether the
+/// frame arrives too slowly to keep it.
 ///
 /// Not thread-safe: used only on the connection's event loop.
 final class RequestFrameCharge {
 
+    private static final long MIN_BYTES_PER_MS = 64;
+
     private final MemoryBudget budget;
+    private final int capacityBytes;
     private final MemoryBudget.PartialRequest request;
     private final RequestMemoryTracker memory;
     private final boolean isSmall;
     private int chargedBytes;
     private MemoryBudget.@Nullable Waiter waiter;
     private boolean isCancelled;
+    private boolean isMoved;
+
+    /// Null before the first check.
+    private @Nullable ArrivalMonitor arrival;
 
     /// @param capacityBytes the final size of the array
     /// @param isSmall whether the request may overtake those of its owner that wait
     RequestFrameCharge(MemoryBudget budget, int capacityBytes, boolean isSmall) {
         this.budget = budget;
+        this.capacityBytes = capacityBytes;
         this.request = budget.partialRequest(capacityBytes);
         this.memory = new RequestMemoryTracker(budget, 0);
         this.isSmall = isSmall;
@@ -65,6 +75,27 @@ final class RequestFrameCharge {
                     }
                 };
         waiter = request.awaitGrowth(chargedBytes, growth, () -> eventLoop.execute(acquired));
+    }
+
+    boolean isDelayingOthers() {
+        return request.isDelayingOthers();
+    }
+
+    /// Records one interval of an [ArrivalMonitor], and returns whether the request is too slow. An
+    /// ordinary request that is still incomplete at its second check moves to the budget for slow
+    /// requests, so that it no longer delays its owner's other clients.
+    ///
+    /// @param slowRequests null if the request must stay in its budget
+    boolean checkArrival(int receivedBytes, @Nullable MemoryBudget slowRequests) {
+        if (arrival == null) {
+            arrival = new ArrivalMonitor(capacityBytes, MIN_BYTES_PER_MS);
+        } else if (slowRequests != null
+                && !isMoved
+                && chargedBytes == capacityBytes
+                && capacityBytes <= RequestFrame.MAX_ORDINARY_BYTES) {
+            isMoved = memory.tryMoveTo(slowRequests);
+        }
+        return arrival.isTooSlow(receivedBytes, isDelayingOthers());
     }
 
     private void add(int bytes) {

@@ -2,7 +2,6 @@
 package dev.weir.broker.kafka;
 
 import dev.weir.kafka.KafkaApi;
-import dev.weir.mailbox.StreamTimer;
 
 import io.netty.buffer.ByteBuf;
 
@@ -35,6 +34,7 @@ final class RequestFrameReader {
     private int prefixBytes;
     private @Nullable RequestFrame frame;
     private @Nullable RequestFrameCharge charge;
+    private boolean isProduce;
     private boolean isWaiting;
 
     /// Creates a reader.
@@ -51,9 +51,30 @@ final class RequestFrameReader {
         return isWaiting;
     }
 
-    /// Returns the partially received request, or null if there is none.
-    @Nullable RequestFrame partialFrame() {
-        return frame;
+    /// Returns whether a request has started to arrive, and does not wait for memory.
+    boolean isReceiving() {
+        return frame != null && !isWaiting;
+    }
+
+    /// Returns the number of bytes for which the current request has memory.
+    int expectedBytes() {
+        return frame == null ? 0 : frame.freeBytes();
+    }
+
+    /// Returns whether others wait for the memory of the current request.
+    boolean isDelayingOthers() {
+        return charge != null && charge.isDelayingOthers();
+    }
+
+    /// Returns whether the current request is too slow; see [RequestFrameCharge#checkArrival].
+    boolean checkArrival() {
+        if (frame == null || charge == null) {
+            return false;
+        }
+        boolean mayMove = isProduce && !context.isInternal();
+        return charge.checkArrival(
+                frame.receivedBytes(),
+                mayMove ? context.slowRequests().forOwner(host.owner()) : null);
     }
 
     /// Consumes at least one byte, and none beyond the current request, unless it must wait for
@@ -127,7 +148,10 @@ final class RequestFrameReader {
         if (login != null && !login.mayRead(apiKey, sizeBytes)) {
             return;
         }
-        if (apiKey != KafkaApi.PRODUCE.key() && !checkLength(sizeBytes, MAX_NON_PRODUCE_BYTES)) {
+        isProduce = apiKey == KafkaApi.PRODUCE.key();
+        if (!isProduce
+                && !checkLength(
+                        sizeBytes, Math.min(MAX_NON_PRODUCE_BYTES, context.maxFrameBytes()))) {
             return;
         }
         if (context.quotas().isActive()
@@ -140,12 +164,10 @@ final class RequestFrameReader {
             budget = login.budget();
         }
         int capacityBytes = Math.min(sizeBytes, context.maxFrameBytes());
-        boolean isSmall = apiKey != KafkaApi.PRODUCE.key() && sizeBytes <= MAX_SMALL_BYTES;
+        boolean isSmall = !isProduce && sizeBytes <= MAX_SMALL_BYTES;
         var started = new RequestFrameCharge(budget, capacityBytes, isSmall);
         charge = started;
-        frame =
-                new RequestFrame(
-                        apiKey, sizeBytes, capacityBytes, started.memory(), StreamTimer.nowMs());
+        frame = new RequestFrame(apiKey, sizeBytes, capacityBytes, started.memory());
     }
 
     private void onQuotaAvailable(short apiKey, int sizeBytes) {

@@ -20,7 +20,9 @@ final class RequestMemoryTracker {
     /// The multiple of the budget's limit that parsed requests may fill; the largest one takes two.
     private static final int OVERDRAFT_FACTOR = 3;
 
-    private final MemoryBudget budget;
+    private static final int SPARE_DIVISOR = 16;
+
+    private volatile MemoryBudget budget;
     private final AtomicLong frameBytes;
     private final AtomicLong objectBytes = new AtomicLong();
 
@@ -33,6 +35,20 @@ final class RequestMemoryTracker {
     /// Takes ownership of further bytes of the frame, which must already have been acquired.
     void addFrameBytes(long bytes) {
         frameBytes.addAndGet(bytes);
+    }
+
+    /// Charges the frame to another budget from now on, if it fits there with some space to
+    /// spare for the owner's connections. Must be called before any other thread uses this tracker.
+    boolean tryMoveTo(MemoryBudget other) {
+        long bytes = frameBytes.get();
+        if (!other.hasSpace(bytes + other.limitBytes() / SPARE_DIVISOR)
+                || !other.tryAcquireWithinShare(bytes)) {
+            return false;
+        }
+        var previous = budget;
+        budget = other;
+        previous.release(bytes);
+        return true;
     }
 
     /// Counts the parsed request. Must be called before [#releaseAll].

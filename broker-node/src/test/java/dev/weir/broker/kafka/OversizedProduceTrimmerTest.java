@@ -38,7 +38,7 @@ class OversizedProduceTrimmerTest {
                 Unpooled.wrappedBuffer(RawKafkaClient.frame(KafkaApi.PRODUCE, version, 7, request));
         int sizeBytes = wire.readInt();
         var memory = new RequestMemoryTracker(new MemoryBudget(1), 0);
-        var frame = new RequestFrame(wire.readShort(), sizeBytes, CAPACITY_BYTES, memory, 0);
+        var frame = new RequestFrame(wire.readShort(), sizeBytes, CAPACITY_BYTES, memory);
 
         while (wire.isReadable()) {
             var read = wire.readSlice(Math.min(readBytes, wire.readableBytes()));

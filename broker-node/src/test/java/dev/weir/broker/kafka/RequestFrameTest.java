@@ -3,7 +3,9 @@ package dev.weir.broker.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.limits.ArrivalMonitor;
 import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.common.ResourceOwner;
 
 import io.netty.buffer.Unpooled;
 
@@ -12,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Random;
 
 /// Tests that a [RequestFrame] grows with the bytes that arrive, and the measurement of their rate.
@@ -43,18 +46,37 @@ class RequestFrameTest {
     @Test
     void requestThatStallsAfterAFastStartIsTooSlow() {
         var frame = frame((short) 0, 8 << 20);
+        var charge = new RequestFrameCharge(new MemoryBudget(1), 8 << 20, false);
         frame.append(Unpooled.wrappedBuffer(new byte[7 << 20]));
 
-        assertThat(ConnectionTimeouts.isAhead(frame, 10_000)).isTrue();
-        frame.startWaiting(10_000);
+        for (long ms = 0; ms <= 15_000; ms += ArrivalMonitor.CHECK_INTERVAL_MS) {
+            assertThat(charge.checkArrival(frame.receivedBytes(), null)).isFalse();
+        }
+        assertThat(charge.checkArrival(frame.receivedBytes(), null)).isTrue();
+    }
 
-        assertThat(ConnectionTimeouts.isAhead(frame, 20_000)).isFalse();
-        assertThat(ConnectionTimeouts.isTooSlow(frame, 20_000)).isFalse();
-        assertThat(ConnectionTimeouts.isTooSlow(frame, 30_000)).isTrue();
+    @Test
+    void slowRequestsLeaveTheirShareToTheOwnersOtherClients() {
+        var produce = new MemoryBudget(1 << 20).forOwner(ResourceOwner.user("alice"));
+        var slow = new MemoryBudget(100 << 20).forOwner(ResourceOwner.user("alice"));
+        var charges = new ArrayList<RequestFrameCharge>();
+
+        for (int i = 0; i < 200; i++) {
+            var charge = new RequestFrameCharge(produce, 300_000, false);
+            assertThat(charge.tryGrowTo(300_000)).isTrue();
+            assertThat(charge.checkArrival(40_000, slow)).isFalse();
+            assertThat(charge.checkArrival(80_000, slow)).isFalse();
+            charges.add(charge);
+        }
+
+        assertThat(produce.usedBytes()).isZero();
+        assertThat(slow.usedBytes()).isEqualTo(200 * 300_000);
+        charges.forEach(charge -> charge.memory().releaseAll());
+        assertThat(slow.usedBytes()).isZero();
     }
 
     private static RequestFrame frame(short apiKey, int sizeBytes) {
         var memory = new RequestMemoryTracker(new MemoryBudget(1), 0);
-        return new RequestFrame(apiKey, sizeBytes, sizeBytes, memory, 0);
+        return new RequestFrame(apiKey, sizeBytes, sizeBytes, memory);
     }
 }

@@ -8,6 +8,9 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 /// Collects a connection's encrypted input on the heap. The JDK decrypts a record in place, and its
 /// AES-GCM works only on arrays: from a direct buffer, it copies each record out and back through
 /// temporary arrays.
+///
+/// An empty read moves the incomplete record into a direct buffer of its own size. A connection
+/// that waits for the rest then does not retain the buffer of a large read.
 enum HeapCumulator implements ByteToMessageDecoder.Cumulator {
     INSTANCE;
 
@@ -19,7 +22,12 @@ enum HeapCumulator implements ByteToMessageDecoder.Cumulator {
                 return previous.writeBytes(read);
             }
             if (sizeBytes == 0) {
-                return previous;
+                if (!previous.isReadable() || previous.isDirect()) {
+                    return previous;
+                }
+                var rest = allocator.directBuffer(previous.readableBytes()).writeBytes(previous);
+                previous.release();
+                return rest;
             }
             // The remainder of the previous read is usually less than one record.
             int totalBytes = previous.readableBytes() + sizeBytes;

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
@@ -95,6 +96,13 @@ public final class TlsAcceptor implements AutoCloseable {
     public static @Nullable SSLSession sessionOf(Channel connection) {
         var ssl = connection.pipeline().get(SslHandler.class);
         return ssl == null ? null : ssl.engine().getSession();
+    }
+
+    /// Returns the number of bytes that a connection holds of an incomplete TLS record, as of its
+    /// latest `channelReadComplete`. Event loop only.
+    public static IntSupplier incompleteRecordBytes(Channel connection) {
+        var gate = connection.pipeline().get(HandshakeGate.class);
+        return gate == null ? () -> 0 : gate::incompleteRecordBytes;
     }
 
     public Listener listener() {

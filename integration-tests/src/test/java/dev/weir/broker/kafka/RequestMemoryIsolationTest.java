@@ -23,6 +23,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,7 +104,7 @@ class RequestMemoryIsolationTest {
                             new ApiVersionsResponseData());
             Thread.startVirtualThread(() -> sendUntilClosed(stalled, bytes));
         }
-        await("a paused connection").until(() -> usage("kafka-receive-buffers").usedBytes() > 0);
+        await("a paused connection").until(() -> usage("receive-buffers").usedBytes() > 0);
         await("a large request").until(() -> usage(resource).usedBytes() >= LARGE_BYTES);
 
         assertOrdinaryRequestsSucceed();
@@ -111,7 +112,7 @@ class RequestMemoryIsolationTest {
         var usage = usage(resource);
         assertThat(usage.clientIds().getFirst().owner()).isEqualTo(owner);
         assertThat(usage.usedBytes()).isLessThan(usage.limitBytes() + LARGE_BYTES + (1 << 20));
-        assertThat(usage("kafka-receive-buffers").clientIds())
+        assertThat(usage("receive-buffers").clientIds())
                 .extracting(FairShare.Holding::owner)
                 .contains(owner);
     }
@@ -127,6 +128,21 @@ class RequestMemoryIsolationTest {
         }
 
         assertThat(connections).allMatch(producer -> producer.receive().correlationId() == 7);
+    }
+
+    @Tag("long")
+    @Test
+    void stalledRequestLosesItsPlaceToAnotherOwnersLargeRequest() {
+        int sizeBytes = 30 << 20;
+        var stalled = connect("127.0.0.2");
+        stalled.sendBytes(requestStart(KafkaApi.PRODUCE, sizeBytes, sizeBytes - 1));
+        await("the stalled request").until(() -> usage("produce-requests").usedBytes() >= sizeBytes);
+        var request = RecordRequestFactory.produce(1, "unknown", 0, ByteBuffer.allocate(sizeBytes));
+
+        var other = connect("127.0.0.1");
+        other.sendBytes(RawKafkaClient.frame(KafkaApi.PRODUCE, 9, 7, request));
+
+        assertThat(other.receive().correlationId()).isEqualTo(7);
     }
 
     private void assertOrdinaryRequestsSucceed() {
