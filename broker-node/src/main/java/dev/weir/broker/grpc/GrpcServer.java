@@ -52,7 +52,7 @@ public final class GrpcServer implements AutoCloseable {
     /// [#HEAP_BYTES_PER_HEALTH_STREAM] for each, and at least this many.
     private static final int MIN_HEALTH_STREAMS = 4_096;
 
-    /// About twenty times what a `Watch` call takes.
+    /// About fifteen times what a `Watch` call takes.
     private static final int HEAP_BYTES_PER_HEALTH_STREAM = 32 << 10;
 
     /// The calls of each version of the reflection service. Each can buffer a flow-control window.

@@ -5,6 +5,8 @@ import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 
+import java.nio.ByteBuffer;
+
 /// Follows the frame boundaries in the bytes that an HTTP/2 client sends (RFC 9113, section 4.1).
 /// It reads only the frame headers, and validates nothing.
 ///
@@ -16,6 +18,7 @@ final class Http2FrameScanner {
     private final byte[] header = new byte[HEADER_BYTES];
     private int headerBytes;
     private int bytesToSkip = PREFACE_BYTES;
+    private int payloadBytes = PREFACE_BYTES;
     private boolean isInHeaderBlock;
     private long completedUnits;
     private long overheadFrames;
@@ -44,6 +47,7 @@ final class Http2FrameScanner {
 
     private void onFrameHeader() {
         bytesToSkip = (header[0] & 0xff) << 16 | (header[1] & 0xff) << 8 | (header[2] & 0xff);
+        payloadBytes = bytesToSkip;
         var flags = new Http2Flags(header[4]);
         boolean isOverhead =
                 switch (header[3]) {
@@ -60,6 +64,21 @@ final class Http2FrameScanner {
         if (isOverhead) {
             overheadFrames++;
         }
+    }
+
+    /// Returns the number of bytes that the payload of the current frame still lacks.
+    int missingBytes() {
+        return bytesToSkip;
+    }
+
+    /// Returns the number of bytes that have arrived of an incomplete frame.
+    int incompleteBytes() {
+        return bytesToSkip > 0 ? HEADER_BYTES + payloadBytes - bytesToSkip : headerBytes;
+    }
+
+    /// Returns the stream of the latest frame whose header is complete.
+    int streamId() {
+        return ByteBuffer.wrap(header).getInt(HEADER_BYTES - Integer.BYTES) & Integer.MAX_VALUE;
     }
 
     /// Returns the number of complete frames. A header block counts as one, once it has ended.

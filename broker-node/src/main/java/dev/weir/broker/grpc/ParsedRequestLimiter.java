@@ -53,7 +53,7 @@ public final class ParsedRequestLimiter<Q, A>
     private final MethodDescriptor.Marshaller<Q> marshaller;
     private final ServerCallHandler<Q, A> handler;
     private final MemoryBudget budget;
-    private final MemoryBudget buffers;
+    private final GrpcReceiveBudgets buffers;
     private final int maxParts;
 
     /// An empty message that replaces a rejected one. A marshaller cannot end a call with a clear
@@ -62,7 +62,7 @@ public final class ParsedRequestLimiter<Q, A>
 
     @SuppressWarnings("unchecked") // A message's builder builds the same type.
     private ParsedRequestLimiter(
-            ServerMethodDefinition<Q, A> method, MemoryBudget budget, MemoryBudget buffers) {
+            ServerMethodDefinition<Q, A> method, MemoryBudget budget, GrpcReceiveBudgets buffers) {
         this.marshaller = method.getMethodDescriptor().getRequestMarshaller();
         this.handler = method.getServerCallHandler();
         this.budget = budget;
@@ -77,7 +77,7 @@ public final class ParsedRequestLimiter<Q, A>
     /// @param budget is charged for unary requests, and determines the maximum number of parts
     /// @param buffers is charged for the bytes that have not been parsed yet
     public static ServerServiceDefinition wrap(
-            ServerServiceDefinition service, MemoryBudget budget, MemoryBudget buffers) {
+            ServerServiceDefinition service, MemoryBudget budget, GrpcReceiveBudgets buffers) {
         var methods =
                 service.getMethods().stream().map(method -> wrap(method, budget, buffers)).toList();
         var descriptor =
@@ -90,7 +90,7 @@ public final class ParsedRequestLimiter<Q, A>
     }
 
     private static <Q, A> ServerMethodDefinition<Q, A> wrap(
-            ServerMethodDefinition<Q, A> method, MemoryBudget budget, MemoryBudget buffers) {
+            ServerMethodDefinition<Q, A> method, MemoryBudget budget, GrpcReceiveBudgets buffers) {
         var limiter = new ParsedRequestLimiter<>(method, budget, buffers);
         var descriptor = method.getMethodDescriptor();
         return ServerMethodDefinition.create(
@@ -164,9 +164,13 @@ public final class ParsedRequestLimiter<Q, A>
     @Override
     public ServerCall.Listener<Q> startCall(ServerCall<Q, A> call, Metadata headers) {
         var owner = CallerInterceptor.caller().owner();
+        var received = buffers.forOwner(owner);
+        if (!PartialRequestLimiter.tryAdmitCall(received.connections())) {
+            return CallerInterceptor.reject(call, OverloadErrors.ofCalls());
+        }
         var listener = new Listener(call, budget.forOwner(owner), handler.startCall(call, headers));
         PartialRequestLimiter.track(
-                buffers.forOwner(owner),
+                received,
                 call.getMethodDescriptor().getType().clientSendsOneMessage()
                         ? listener::reject
                         : null);

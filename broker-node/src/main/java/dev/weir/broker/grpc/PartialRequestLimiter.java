@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.OverloadErrors;
-import dev.weir.broker.limits.ReceiveBufferAccount;
 import dev.weir.broker.net.ProtocolDetector;
 
 import io.grpc.Context;
@@ -18,7 +14,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Connection;
-import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.util.AttributeKey;
@@ -28,32 +23,60 @@ import org.jspecify.annotations.Nullable;
 import java.util.function.Consumer;
 
 /// Limits the bytes that gRPC calls have received and their handlers have not: incomplete messages,
-/// and the messages of streams that are not being read. HTTP/2 flow control limits them for each
-/// call but not in sum, and a client can have hundreds of calls on each connection.
+/// and the messages of streams that are not being read. It gives each call a [CallReceiveBuffer],
+/// and reports the call's frames and messages to it.
 ///
-/// The bytes are charged to the call's owner as they arrive. If they do not fit, a unary call is
-/// rejected and a stream is reset with `CANCELLED`, which frees their memory. A message that
-/// arrives in one frame and is read at once is never charged.
-///
-/// The server must start its calls on their event loops. Thread-safe.
+/// The server must start its calls on their event loops, with a flow-control window of
+/// [ReceiveWindow#INITIAL_BYTES]. Thread-safe.
 final class PartialRequestLimiter extends ServerStreamTracer.Factory {
 
-    /// The compression flag and the length that precede each message.
-    private static final int MESSAGE_PREFIX_BYTES = 5;
+    /// A frame up to this size is almost always a whole message that is read at once.
+    private static final int MAX_UNCOPIED_BYTES = 1 << 10;
+
+    /// The heap that an open call takes.
+    private static final int CALL_BYTES = 4 << 10;
+
+    /// The concurrent calls that the charge for their connection includes.
+    private static final int FREE_CALLS = 1;
 
     private static final Context.Key<Tracer> TRACER = Context.key("weir-partial-request");
-    private static final AttributeKey<DataCounter> COUNTER =
-            AttributeKey.valueOf("weir-data-counter");
+    private static final AttributeKey<DataListener> LISTENER =
+            AttributeKey.valueOf("weir-data-listener");
 
-    /// Starts charging the current call. Does nothing on a server without this factory.
+    /// Charges the state of the current call to `budget` until the call ends.
     ///
-    /// @param onRejected closes a call whose first message does not fit; run at most once, on the
-    ///   call's event loop. Null to reset the call instead, which is safe while its handler runs
-    static void track(MemoryBudget budget, @Nullable Consumer<ApiError> onRejected) {
+    /// @return false if it does not fit; the call must then be rejected
+    static boolean tryAdmitCall(MemoryBudget budget) {
         var tracer = TRACER.get();
-        if (tracer != null) {
-            tracer.start(budget, onRejected);
+        var buffer = tracer == null ? null : tracer.buffer;
+        if (tracer == null || buffer == null || tracer.isFree) {
+            return true;
         }
+        if (!budget.tryAcquireWithinShare(CALL_BYTES)) {
+            return false;
+        }
+        buffer.execute(() -> buffer.whenEnded(() -> budget.release(CALL_BYTES)));
+        return true;
+    }
+
+    /// Starts charging the bytes of the current call. Does nothing on a server without this
+    /// factory.
+    ///
+    /// @param onRejected closes a unary call whose message does not fit; run at most once, on the
+    ///   call's event loop. Null for a stream, which waits instead
+    static void track(GrpcReceiveBudgets budgets, @Nullable Consumer<ApiError> onRejected) {
+        var tracer = TRACER.get();
+        var buffer = tracer == null ? null : tracer.buffer;
+        if (buffer != null) {
+            buffer.execute(() -> buffer.start(budgets, onRejected));
+        }
+    }
+
+    /// Returns the bytes that are reserved for the window of a stream. Event loop only.
+    static int reservedBytes(Channel channel, int streamId) {
+        var listener = channel.attr(LISTENER).get();
+        var buffer = listener == null ? null : listener.bufferOf(streamId);
+        return buffer == null ? 0 : buffer.reservedBytes();
     }
 
     @Override
@@ -61,72 +84,99 @@ final class PartialRequestLimiter extends ServerStreamTracer.Factory {
         return new Tracer();
     }
 
-    /// Reports the DATA frames of one connection to the tracers of their calls. A tracer itself
-    /// learns only of the bytes that its handler has asked for.
-    private static final class DataCounter extends Http2FrameListenerDecorator {
+    /// Reports the DATA frames of one connection to the buffers of their calls. A tracer learns
+    /// only of the bytes that its handler has asked for.
+    private static final class DataListener extends Http2FrameListenerDecorator {
 
-        private final Http2Connection connection;
-        private final Http2Connection.PropertyKey tracerKey;
+        private final GrpcHttp2ConnectionHandler http2;
+        private final Http2Connection.PropertyKey bufferKey;
 
-        private DataCounter(GrpcHttp2ConnectionHandler http2) {
+        private DataListener(GrpcHttp2ConnectionHandler http2) {
             super(http2.decoder().frameListener());
-            this.connection = http2.connection();
-            this.tracerKey = connection.newKey();
+            this.http2 = http2;
+            this.bufferKey = http2.connection().newKey();
         }
 
-        /// Attaches a tracer to the stream whose headers are being processed.
-        static void attach(Channel channel, Tracer tracer) {
-            var counter = channel.attr(COUNTER).get();
-            if (counter == null) {
+        static DataListener of(Channel channel) {
+            var listener = channel.attr(LISTENER).get();
+            if (listener == null) {
                 var http2 = channel.pipeline().get(GrpcHttp2ConnectionHandler.class);
-                counter = new DataCounter(http2);
-                http2.decoder().frameListener(counter);
-                channel.attr(COUNTER).set(counter);
+                listener = new DataListener(http2);
+                http2.decoder().frameListener(listener);
+                channel.attr(LISTENER).set(listener);
+                widenConnectionWindow(http2);
             }
-            var stream = counter.connection.stream(counter.connection.remote().lastStreamCreated());
-            if (stream != null) {
-                stream.setProperty(counter.tracerKey, tracer);
+            return listener;
+        }
+
+        /// gRPC gives the connection the initial window of one call. It limits only the bytes in
+        /// transit, because it is refilled as they arrive.
+        private static void widenConnectionWindow(GrpcHttp2ConnectionHandler http2) {
+            try {
+                http2.decoder()
+                        .flowController()
+                        .incrementWindowSize(
+                                http2.connection().connectionStream(),
+                                ReceiveWindow.MAX_BYTES - ReceiveWindow.INITIAL_BYTES);
+            } catch (Http2Exception e) {
+                throw new IllegalStateException("cannot resize a flow-control window", e);
             }
+        }
+
+        /// Creates the buffer of the stream whose headers are being processed.
+        @Nullable CallReceiveBuffer attach(Channel channel) {
+            var connection = http2.connection();
+            var stream = connection.stream(connection.remote().lastStreamCreated());
+            if (stream == null) {
+                return null;
+            }
+            var buffer = new CallReceiveBuffer(channel, http2, stream);
+            stream.setProperty(bufferKey, buffer);
+            return buffer;
+        }
+
+        @Nullable CallReceiveBuffer bufferOf(int streamId) {
+            var stream = http2.connection().stream(streamId);
+            return stream == null ? null : stream.<CallReceiveBuffer>getProperty(bufferKey);
         }
 
         @Override
         public int onDataRead(
                 ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean isLast)
                 throws Http2Exception {
-            var stream = connection.stream(streamId);
-            Tracer tracer = stream == null ? null : stream.getProperty(tracerKey);
-            if (tracer == null) {
+            var buffer = bufferOf(streamId);
+            if (buffer == null) {
                 return super.onDataRead(ctx, streamId, data, padding, isLast);
             }
-            if (!tracer.tryReceive(data.readableBytes())) {
-                return data.readableBytes() + padding;
+            int sizeBytes = data.readableBytes();
+            if (buffer.isRejected()) {
+                return sizeBytes + padding;
             }
-            int processedBytes = super.onDataRead(ctx, streamId, data, padding, isLast);
-            if (!tracer.charge() && !tracer.tryReject()) {
-                throw Http2Exception.streamError(
-                        streamId, Http2Error.CANCEL, "no memory for the received messages");
+            boolean mayStay = sizeBytes > MAX_UNCOPIED_BYTES || buffer.bufferedBytes() > 0;
+            buffer.beforeFrame(data);
+            // A call with a small window must not retain the whole buffer of a socket read.
+            var frame =
+                    mayStay && !isLast && buffer.reservedBytes() < ReceiveWindow.MAX_BYTES
+                            ? ctx.alloc()
+                                    .ioBuffer(sizeBytes, sizeBytes)
+                                    .writeBytes(data, data.readerIndex(), sizeBytes)
+                            : data.retain();
+            int processedBytes;
+            try {
+                processedBytes = super.onDataRead(ctx, streamId, frame, padding, isLast);
+            } finally {
+                frame.release();
             }
+            buffer.afterFrame();
             return processedBytes;
         }
     }
 
+    /// gRPC reads the messages of a call on its event loop.
     private static final class Tracer extends ServerStreamTracer {
 
-        @GuardedBy("this")
-        private long bufferedBytes;
-
-        /// Null before the caller is known and after the call has ended.
-        @GuardedBy("this")
-        private @Nullable ReceiveBufferAccount account;
-
-        @GuardedBy("this")
-        private @Nullable Runnable rejection;
-
-        @GuardedBy("this")
-        private boolean isEnded;
-
-        @GuardedBy("this")
-        private boolean isRejected;
+        private volatile @Nullable CallReceiveBuffer buffer;
+        private volatile boolean isFree;
 
         @Override
         public Context filterContext(Context context) {
@@ -137,62 +187,33 @@ final class PartialRequestLimiter extends ServerStreamTracer.Factory {
         public void serverCallStarted(ServerCallInfo<?, ?> call) {
             var channel = call.getAttributes().get(ProtocolDetector.CHANNEL);
             if (channel != null) {
-                DataCounter.attach(channel, this);
-            }
-        }
-
-        synchronized void start(MemoryBudget budget, @Nullable Consumer<ApiError> onRejected) {
-            if (isEnded) {
-                return;
-            }
-            account = new ReceiveBufferAccount(budget);
-            if (onRejected != null) {
-                rejection = () -> onRejected.accept(OverloadErrors.ofMemory(budget));
-            }
-            var _ = charge();
-        }
-
-        /// Returns false if the bytes must be discarded. A rejected call stays open until its
-        /// client reads the error.
-        synchronized boolean tryReceive(int bytes) {
-            bufferedBytes += isRejected ? 0 : bytes;
-            return !isRejected;
-        }
-
-        /// Updates the charge, and returns whether it fits.
-        synchronized boolean charge() {
-            return account == null || account.update(bufferedBytes);
-        }
-
-        /// Ends the call with an error, unless its handler may be running.
-        boolean tryReject() {
-            Runnable action;
-            synchronized (this) {
-                action = rejection;
-                isRejected = true;
-            }
-            if (action != null) {
-                action.run();
-            }
-            return action != null;
-        }
-
-        @Override
-        public synchronized void inboundMessageRead(
-                int number, long wireBytes, long uncompressedBytes) {
-            rejection = null;
-            bufferedBytes = Math.max(0, bufferedBytes - MESSAGE_PREFIX_BYTES - wireBytes);
-            if (account != null) {
-                account.shrinkTo(bufferedBytes);
+                var listener = DataListener.of(channel);
+                isFree = listener.http2.connection().numActiveStreams() <= FREE_CALLS;
+                buffer = listener.attach(channel);
             }
         }
 
         @Override
-        public synchronized void streamClosed(Status status) {
-            isEnded = true;
-            if (account != null) {
-                account.shrinkTo(0);
-                account = null;
+        public void inboundMessage(int number) {
+            var current = buffer;
+            if (current != null) {
+                current.onMessageStarted();
+            }
+        }
+
+        @Override
+        public void inboundMessageRead(int number, long wireBytes, long uncompressedBytes) {
+            var current = buffer;
+            if (current != null) {
+                current.onMessageDelivered(wireBytes);
+            }
+        }
+
+        @Override
+        public void streamClosed(Status status) {
+            var current = buffer;
+            if (current != null) {
+                current.execute(current::onEnded);
             }
         }
     }

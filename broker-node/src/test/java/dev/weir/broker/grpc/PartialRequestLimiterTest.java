@@ -22,6 +22,7 @@ import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
+import dev.weir.testkit.TcpProxy;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -35,6 +36,7 @@ import io.grpc.stub.StreamObserver;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -43,12 +45,21 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 
-/// Tests that the bytes that a gRPC server has received and not read are charged to their owner.
+/// Tests that the bytes that a gRPC server has received and not read are charged to their owner,
+/// and that flow control keeps them within its share.
 @Timeout(60)
 class PartialRequestLimiterTest {
 
-    private final MemoryBudget buffers = new MemoryBudget(1_000_000);
+    private static final int WINDOW_BYTES = ReceiveWindow.INITIAL_BYTES;
+
+    private final MemoryBudget buffers = new MemoryBudget(5_000_000);
+    private final MemoryBudget windows = new MemoryBudget(24 << 20);
+    private final MemoryBudget messages = new MemoryBudget(1_000_000);
+    private final MemoryBudget calls = new MemoryBudget(1_000_000);
     private final PausedService service = new PausedService();
     private final CompletableFuture<Status> closed = new CompletableFuture<>();
     private EventLoops loops;
@@ -58,7 +69,8 @@ class PartialRequestLimiterTest {
     /// Accepts appends, and reads a stream only when the test says so.
     private static final class PausedService extends ProduceServiceGrpc.ProduceServiceImplBase {
 
-        final CompletableFuture<ServerCallStreamObserver<?>> stream = new CompletableFuture<>();
+        final List<ServerCallStreamObserver<?>> streams = new CopyOnWriteArrayList<>();
+        final AtomicInteger received = new AtomicInteger();
         final CompletableFuture<Void> cancelled = new CompletableFuture<>();
 
         @Override
@@ -71,10 +83,12 @@ class PartialRequestLimiterTest {
         public StreamObserver<ProduceRequest> produce(StreamObserver<ProduceResponse> responses) {
             var call = (ServerCallStreamObserver<ProduceResponse>) responses;
             call.disableAutoRequest();
-            stream.complete(call);
+            streams.add(call);
             return new StreamObserver<>() {
                 @Override
-                public void onNext(ProduceRequest request) {}
+                public void onNext(ProduceRequest request) {
+                    received.incrementAndGet();
+                }
 
                 @Override
                 public void onError(Throwable failure) {
@@ -97,7 +111,7 @@ class PartialRequestLimiterTest {
                         new GrpcServer.ListenerConfig(
                                 new InetSocketAddress("127.0.0.1", 0),
                                 4 << 20,
-                                100,
+                                1_000,
                                 100,
                                 20_000,
                                 GrpcServer.PeerType.CLIENTS,
@@ -106,7 +120,9 @@ class PartialRequestLimiterTest {
                         loops,
                         List.of(
                                 ParsedRequestLimiter.wrap(
-                                        service.bindService(), new MemoryBudget(1 << 30), buffers)),
+                                        service.bindService(),
+                                        new MemoryBudget(1 << 30),
+                                        new GrpcReceiveBudgets(buffers, windows, messages, calls))),
                         state,
                         new NodeMetrics());
         channel =
@@ -118,13 +134,18 @@ class PartialRequestLimiterTest {
     @AfterEach
     void stop() {
         channel.shutdownNow();
+        await("all memory is released")
+                .until(
+                        () ->
+                                Stream.of(buffers, windows, messages, calls)
+                                        .allMatch(budget -> budget.usedBytes() == 0));
         server.close();
         loops.close();
     }
 
     @Test
     void chargesAPausedStreamUntilItIsRead() {
-        var request = ProduceRequest.newBuilder().setRecords(records(100_000)).build();
+        var request = ProduceRequest.newBuilder().setRecords(records(10_000)).build();
         long wireBytes = 5 + request.getSerializedSize();
         var call = openStream();
 
@@ -136,41 +157,135 @@ class PartialRequestLimiterTest {
                 .containsExactly(
                         new FairShare.Holding(
                                 ResourceOwner.address("127.0.0.1", ""), 2 * wireBytes));
-        service.stream.join().request(1);
+        service.streams.getFirst().request(1);
         await("the first is read").until(() -> buffers.usedBytes() == wireBytes);
         call.cancel("the test is over", null);
         await("the second is dropped").until(() -> buffers.usedBytes() == 0);
     }
 
     @Test
-    void resetsAStreamBeyondItsOwnersShareAndKeepsTheConnection() {
+    void busyStreamGetsTheLargestWindow() {
         var call = openStream();
+        await("the stream").until(() -> !service.streams.isEmpty());
+        service.streams.getFirst().request(20);
 
-        for (int i = 0; i < 15; i++) {
-            call.sendMessage(ProduceRequest.newBuilder().setRecords(records(100_000)).build());
+        send(call, 20, 250_000);
+
+        await("all messages").until(() -> service.received.get() == 20);
+        assertThat(windows.usedBytes()).isEqualTo(ReceiveWindow.MAX_BYTES);
+    }
+
+    @Test
+    void pausedStreamsOnlyWaitAndThenAllTheirMessagesArrive() {
+        int streams = 50;
+        for (int i = 0; i < streams; i++) {
+            send(openStream(), 3, i % 10 == 0 ? 1_500_000 : 200_000);
         }
+        await("the initial windows are used")
+                .until(
+                        () ->
+                                service.streams.size() == streams
+                                        && buffers.usedBytes() == (long) streams * WINDOW_BYTES);
+
+        service.streams.forEach(stream -> stream.request(3));
+
+        await("all messages").until(() -> service.received.get() == 3 * streams || closed.isDone());
+        assertThat(closed).isNotDone();
+    }
+
+    @Test
+    void messageWaitsWithItsWindowClosedWhileItsOwnerHasNoMemory() {
+        var owner = ResourceOwner.address("127.0.0.1", "");
+        messages.forOwner(owner).charge(5_000_000);
+        var call = openStream();
+        await("the stream").until(() -> !service.streams.isEmpty());
+        service.streams.getFirst().request(1);
+
+        send(call, 1, 3_000_000);
+
+        await("the message waits").until(messages::hasWaiters);
+        assertThat(append(10)).isNotNull();
+        assertThat(service.received).hasValue(0);
+        messages.forOwner(owner).release(5_000_000);
+        await("the message").until(() -> service.received.get() == 1);
+    }
+
+    @Test
+    void resetsAStreamWhoseInitialWindowDoesNotFitAndKeepsTheConnection() {
+        var own = buffers.forOwner(ResourceOwner.address("127.0.0.1", ""));
+        own.charge(4_000_000);
+
+        send(openStream(), 1, 20_000);
 
         assertThat(closed.join().getCode()).isEqualTo(Status.Code.CANCELLED);
         service.cancelled.join();
+        own.release(4_000_000);
         await("the memory is released").until(() -> buffers.usedBytes() == 0);
         assertThat(append(700_000)).isNotNull();
     }
 
+    @Tag("long")
+    @Test
+    void resetsAStalledMessageForWhoseMemoryAnotherOwnerWaits() throws IOException {
+        try (var link = TcpProxy.to(server.port())) {
+            channel.shutdownNow();
+            channel =
+                    Grpc.newChannelBuilder(link.address(), InsecureChannelCredentials.create())
+                            .build();
+            var call = openStream();
+            await("the stream").until(() -> !service.streams.isEmpty());
+            service.streams.getFirst().request(1);
+            link.limit(100_000);
+            send(call, 1, 4_000_000);
+            await("the message exceeds the share").until(() -> messages.usedBytes() > 62_500);
+            var other = messages.forOwner(ResourceOwner.user("other"));
+            var admitted = new CompletableFuture<Void>();
+
+            other.await(4_000_000, () -> admitted.complete(null));
+
+            admitted.join();
+            other.release(4_000_000);
+            assertThat(closed.join().getCode()).isEqualTo(Status.Code.CANCELLED);
+        }
+    }
+
+    @Test
+    void refusesCallsBeyondTheirOwnersShare() {
+        for (int i = 0; i < 250; i++) {
+            var _ = openStream();
+        }
+
+        assertThat(closed.join().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        assertThat(calls.usedBytes()).isBetween(700_000L, 800_000L);
+    }
+
     @Test
     void rejectsAUnaryRequestBeyondItsOwnersShare() {
-        assertThatThrownBy(() -> append(3_000_000))
+        assertThatThrownBy(() -> append(4_000_000))
                 .hasMessageContaining("RESOURCE_EXHAUSTED")
                 .hasMessageContaining("in-flight requests");
 
-        await("the memory is released").until(() -> buffers.usedBytes() == 0);
+        await("the memory is released").until(() -> messages.usedBytes() == 0);
         assertThat(append(700_000)).isNotNull();
     }
 
     @Test
     void acceptsARequestWhileAnotherOwnerHoldsItsWholeShare() {
-        buffers.forOwner(ResourceOwner.user("other")).charge(800_000);
+        var other = ResourceOwner.user("other");
+        messages.forOwner(other).charge(800_000);
+        windows.forOwner(other).charge(19 << 20);
 
         assertThat(append(150_000)).isNotNull();
+
+        messages.forOwner(other).release(800_000);
+        windows.forOwner(other).release(19 << 20);
+    }
+
+    private static void send(ClientCall<ProduceRequest, ?> call, int count, int valueBytes) {
+        var request = ProduceRequest.newBuilder().setRecords(records(valueBytes)).build();
+        for (int i = 0; i < count; i++) {
+            call.sendMessage(request);
+        }
     }
 
     private ClientCall<ProduceRequest, ProduceResponse> openStream() {

@@ -3,6 +3,7 @@ package dev.weir.broker.work;
 
 import com.google.protobuf.Descriptors;
 
+import dev.weir.broker.grpc.GrpcReceiveBudgets;
 import dev.weir.broker.grpc.ParsedRequestLimiter;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.record.BatchValidationResult;
@@ -107,10 +108,11 @@ public final class GrpcDecoderFuzzTarget {
         }
         var definition = ServerServiceDefinition.builder(service);
         service.getMethods().forEach(each -> addMethod(definition, each));
+        var budget = new MemoryBudget(MAX_BATCH_BYTES);
         return ParsedRequestLimiter.wrap(
                         definition.build(),
-                        new MemoryBudget(MAX_BATCH_BYTES),
-                        new MemoryBudget(MAX_BATCH_BYTES))
+                        budget,
+                        new GrpcReceiveBudgets(budget, budget, budget, budget))
                 .getMethod(GrpcCases.fullName(method))
                 .getMethodDescriptor()
                 .getRequestMarshaller();

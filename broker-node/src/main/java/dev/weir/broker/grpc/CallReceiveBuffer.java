@@ -1,0 +1,298 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc;
+
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.limits.ArrivalMonitor;
+import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.limits.OverloadErrors;
+import dev.weir.broker.limits.ReceiveBufferAccount;
+
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Stream;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/// Charges the bytes that one gRPC call has received and its handler has not, and slows the client
+/// down if they do not fit.
+///
+/// A call that is not being read holds at most its [ReceiveWindow]. A message that is larger than
+/// the window is charged as it arrives. If that charge does not fit, a stream waits with its window
+/// closed, and a unary call is rejected. A stream is reset only if its initial window does not fit,
+/// or if its client stalls a message while others wait for the memory.
+///
+/// Not thread-safe: its state is confined to the connection's event loop.
+final class CallReceiveBuffer {
+
+    /// It is low, because hundreds of calls may share a slow connection.
+    private static final long MIN_BYTES_PER_MS = 1;
+
+    private final Channel channel;
+    private final GrpcHttp2ConnectionHandler http2;
+    private final Http2Stream stream;
+    private final GrpcMessageScanner scanner = new GrpcMessageScanner();
+
+    /// Null before the caller is known and after the call has ended.
+    private @Nullable Charges charges;
+
+    /// The bytes of the messages that the handler has received.
+    private long deliveredBytes;
+
+    /// Whether the handler has asked for the next message, and its prefix has arrived.
+    private boolean isReading;
+
+    private @Nullable Message message;
+    private @Nullable Consumer<ApiError> onRejected;
+    private boolean isRejected;
+    private boolean isEnded;
+    private Runnable endAction = () -> {};
+
+    /// @param rest is charged for what neither the window nor the message covers
+    private record Charges(
+            MemoryBudget messages,
+            ReceiveWindow window,
+            ReceiveBufferAccount rest,
+            boolean isUnary) {}
+
+    CallReceiveBuffer(Channel channel, GrpcHttp2ConnectionHandler http2, Http2Stream stream) {
+        this.channel = channel;
+        this.http2 = http2;
+        this.stream = stream;
+    }
+
+    /// Runs `task` on the connection's event loop.
+    void execute(Runnable task) {
+        if (channel.eventLoop().inEventLoop()) {
+            task.run();
+        } else {
+            channel.eventLoop().execute(task);
+        }
+    }
+
+    /// Runs `action` when the call ends, or now if it has ended.
+    void whenEnded(Runnable action) {
+        if (isEnded) {
+            action.run();
+        } else {
+            endAction = action;
+        }
+    }
+
+    /// Starts charging; see [PartialRequestLimiter#track].
+    void start(GrpcReceiveBudgets budgets, @Nullable Consumer<ApiError> rejection) {
+        if (isEnded) {
+            return;
+        }
+        boolean isUnary = rejection != null;
+        onRejected = deliveredBytes == 0 ? rejection : null;
+        charges =
+                new Charges(
+                        budgets.messages(),
+                        new ReceiveWindow(channel, http2, stream, budgets.windows()),
+                        new ReceiveBufferAccount(isUnary ? budgets.messages() : budgets.buffers()),
+                        isUnary);
+        chargeMessage();
+        var _ = chargeRest();
+    }
+
+    /// Returns whether further bytes must be discarded. A rejected call stays open until its client
+    /// reads the error.
+    boolean isRejected() {
+        return isRejected;
+    }
+
+    /// Returns the bytes that the call can hold without a further charge.
+    int reservedBytes() {
+        return charges == null ? 0 : charges.window().reservedBytes();
+    }
+
+    long bufferedBytes() {
+        return scanner.receivedBytes() - deliveredBytes;
+    }
+
+    /// Must be called before gRPC gets a frame, because gRPC then refills the window.
+    void beforeFrame(ByteBuf data) {
+        scanner.scan(data);
+        chargeMessage();
+    }
+
+    /// Charges what remains of a frame after gRPC has got it.
+    ///
+    /// @throws Http2Exception if the stream must be reset
+    void afterFrame() throws Http2Exception {
+        var current = charges;
+        if (current == null || chargeRest()) {
+            return;
+        }
+        isRejected = true;
+        if (onRejected == null) {
+            throw reset("no memory for the received messages");
+        }
+        onRejected.accept(OverloadErrors.ofMemory(current.messages()));
+    }
+
+    void onMessageStarted() {
+        isReading = true;
+        chargeMessage();
+    }
+
+    void onMessageDelivered(long wireBytes) {
+        isReading = false;
+        onRejected = null;
+        deliveredBytes += GrpcMessageScanner.PREFIX_BYTES + wireBytes;
+        endMessage();
+        if (charges != null) {
+            var window = charges.window();
+            if (!charges.isUnary()) {
+                window.onRead(deliveredBytes);
+                window.setOpen(true);
+                window.releaseUnused();
+            }
+            charges.rest().shrinkTo(restBytes());
+        }
+    }
+
+    void onEnded() {
+        if (isEnded) {
+            return;
+        }
+        isEnded = true;
+        endAction.run();
+        var ended = charges;
+        charges = null;
+        endMessage();
+        if (ended != null) {
+            ended.window().release();
+            ended.rest().shrinkTo(0);
+        }
+    }
+
+    private long restBytes() {
+        long messageBytes = message == null ? 0 : message.chargedBytes;
+        return Math.max(0, bufferedBytes() - messageBytes - reservedBytes());
+    }
+
+    private boolean chargeRest() {
+        return charges == null || charges.rest().update(restBytes());
+    }
+
+    private void chargeMessage() {
+        var current = charges;
+        if (current == null || !isReading || !scanner.isIncomplete(deliveredBytes)) {
+            return;
+        }
+        current.window().onRead(scanner.receivedBytes());
+        if (message == null && scanner.messageBytes() > current.window().sizeBytes()) {
+            message = new Message(current, scanner.messageBytes());
+            message.scheduleCheck();
+        }
+        if (message != null && !current.isUnary()) {
+            message.grow();
+        }
+    }
+
+    private void endMessage() {
+        var ended = message;
+        message = null;
+        if (ended != null) {
+            ended.end();
+        }
+    }
+
+    private Http2Exception reset(String reason) {
+        return Http2Exception.streamError(stream.id(), Http2Error.CANCEL, reason);
+    }
+
+    /// An incomplete message that is larger than the window.
+    private final class Message {
+
+        private final MemoryBudget budget;
+        private final ReceiveWindow window;
+        private final MemoryBudget.PartialRequest request;
+        private final ArrivalMonitor arrival;
+        private long chargedBytes;
+        private MemoryBudget.@Nullable Waiter waiter;
+        private @Nullable Future<?> check;
+        private boolean isOver;
+
+        Message(Charges call, long sizeBytes) {
+            this.budget = call.messages();
+            this.window = call.window();
+            this.request = budget.partialRequest(sizeBytes);
+            this.arrival = new ArrivalMonitor(sizeBytes, MIN_BYTES_PER_MS);
+        }
+
+        /// Charges the bytes that have arrived, and keeps the window closed until they fit.
+        void grow() {
+            long growth = bufferedBytes() - chargedBytes;
+            if (waiter != null) {
+                return;
+            }
+            if (growth <= 0 || request.tryGrow(chargedBytes, growth)) {
+                chargedBytes += growth;
+                window.setOpen(true);
+                return;
+            }
+            window.setOpen(false);
+            waiter =
+                    request.awaitGrowth(
+                            chargedBytes,
+                            growth,
+                            () -> channel.eventLoop().execute(() -> onGrown(growth)));
+        }
+
+        private void onGrown(long growth) {
+            waiter = null;
+            if (isOver) {
+                budget.release(growth);
+                return;
+            }
+            chargedBytes += growth;
+            chargeMessage();
+            var _ = chargeRest();
+        }
+
+        void scheduleCheck() {
+            check =
+                    channel.eventLoop()
+                            .schedule(
+                                    this::checkArrival,
+                                    ArrivalMonitor.CHECK_INTERVAL_MS,
+                                    TimeUnit.MILLISECONDS);
+        }
+
+        private void checkArrival() {
+            boolean isAwaited = request.isDelayingOthers();
+            boolean isCounted = waiter == null && channel.config().isAutoRead();
+            var ctx = channel.pipeline().context(http2);
+            if (isCounted
+                    && arrival.isTooSlow(bufferedBytes(), isAwaited)
+                    && (isAwaited || budget.hasWaiters())
+                    && ctx != null) {
+                http2.onError(ctx, false, reset("the message arrives too slowly"));
+            } else {
+                scheduleCheck();
+            }
+        }
+
+        void end() {
+            isOver = true;
+            if (check != null) {
+                check.cancel(false);
+            }
+            if (waiter != null) {
+                waiter.cancel();
+            }
+            if (chargedBytes > 0) {
+                budget.release(chargedBytes);
+            }
+        }
+    }
+}

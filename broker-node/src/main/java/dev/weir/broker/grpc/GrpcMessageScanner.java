@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc;
+
+import io.netty.buffer.ByteBuf;
+
+/// Finds the position of the latest message in the bytes that a gRPC call receives. Positions count
+/// from the start of the call.
+///
+/// Not thread-safe.
+final class GrpcMessageScanner {
+
+    /// The compression flag and the length that precede each message.
+    static final int PREFIX_BYTES = 5;
+
+    private long receivedBytes;
+    private long messageStart;
+    private long messageEnd;
+    private int prefixBytes;
+    private int length;
+
+    /// Scans the readable bytes without consuming them.
+    void scan(ByteBuf bytes) {
+        long start = receivedBytes;
+        receivedBytes += bytes.readableBytes();
+        while (messageEnd + prefixBytes < receivedBytes) {
+            int index = bytes.readerIndex() + (int) (messageEnd + prefixBytes - start);
+            // The fifth shift drops the flag.
+            length = length << 8 | bytes.getUnsignedByte(index);
+            if (++prefixBytes == PREFIX_BYTES) {
+                prefixBytes = 0;
+                messageStart = messageEnd;
+                messageEnd += PREFIX_BYTES + Integer.toUnsignedLong(length);
+            }
+        }
+    }
+
+    long receivedBytes() {
+        return receivedBytes;
+    }
+
+    /// Returns whether the message that starts at `position` has a length but is incomplete.
+    boolean isIncomplete(long position) {
+        return position == messageStart && receivedBytes < messageEnd;
+    }
+
+    /// Returns the size of the latest message that has a length, including its prefix.
+    long messageBytes() {
+        return messageEnd - messageStart;
+    }
+}

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc;
+
+import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.common.ResourceOwner;
+
+/// The budgets for gRPC calls, and for the bytes that they have received and their handlers have
+/// not. Kafka connections use `buffers` and `connections` too.
+///
+/// @param buffers for what streams have received within their initial flow-control window
+/// @param windows for the larger windows, which are reserved
+/// @param messages for incomplete messages that are larger than their call's window
+/// @param connections for the state of connections and calls on the heap
+public record GrpcReceiveBudgets(
+        MemoryBudget buffers,
+        MemoryBudget windows,
+        MemoryBudget messages,
+        MemoryBudget connections) {
+
+    GrpcReceiveBudgets forOwner(ResourceOwner owner) {
+        return new GrpcReceiveBudgets(
+                buffers.forOwner(owner),
+                windows.forOwner(owner),
+                messages.forOwner(owner),
+                connections.forOwner(owner));
+    }
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc;
+
+import dev.weir.broker.admission.ConnectionSlot;
+import dev.weir.broker.admission.ReceiveBufferLimiter;
+import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.security.RequestContext;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+
+import org.jspecify.annotations.Nullable;
+
+/// Charges the HTTP/2 frame that a connection has partly received, unless the window of its call is
+/// reserved. Flow control applies to a frame only once it is complete.
+///
+/// Not thread-safe: its state is confined to the connection's event loop.
+final class IncompleteFrameLimiter extends ChannelInboundHandlerAdapter {
+
+    private final Channel channel;
+    private final MemoryBudget budget;
+    private final Http2FrameScanner frames = new Http2FrameScanner();
+    private final ReceiveBufferLimiter buffers;
+
+    /// Null until the connection is admitted.
+    private @Nullable MemoryBudget share;
+
+    IncompleteFrameLimiter(Channel channel, MemoryBudget budget) {
+        this.channel = channel;
+        this.budget = budget;
+        this.buffers = ReceiveBufferLimiter.install(channel, this::share, frames::missingBytes);
+    }
+
+    private @Nullable MemoryBudget share() {
+        var principal = share == null ? ConnectionSlot.principalOf(channel) : null;
+        if (principal != null) {
+            var caller =
+                    RequestContext.ofConnection(
+                            principal, "grpc", channel.remoteAddress(), RequestContext.Source.CLIENT);
+            share = budget.forOwner(caller.owner());
+        }
+        return share;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        frames.scan((ByteBuf) message);
+        ctx.fireChannelRead(message);
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+        ctx.fireChannelReadComplete();
+        int bytes = frames.incompleteBytes();
+        boolean isCharged =
+                bytes > 0 && bytes > PartialRequestLimiter.reservedBytes(channel, frames.streamId());
+        // The start of the frame retains the whole buffer into which it was read.
+        if (!buffers.update(isCharged ? (long) bytes + buffers.lastBufferBytes() : 0)) {
+            // Bypasses the pipeline, because the HTTP/2 handler's close waits for open streams.
+            channel.unsafe().close(channel.voidPromise());
+        }
+    }
+}
