@@ -28,6 +28,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /// Derives the configuration objects of the individual components (storage, quorum, listeners,
@@ -154,7 +155,7 @@ final class ComponentConfigs {
                         controller.maxWaitingCommands(),
                         controller.defaultPartitions(),
                         controller.maxPartitionsPerBatch(),
-                        MemoryLimits.maxReplicas()));
+                        MemoryLimits.of(config).maxReplicas()));
     }
 
     static ControllerCommand.RegisterBroker registration(
@@ -176,14 +177,23 @@ final class ComponentConfigs {
                 start.offline());
     }
 
+    /// Returns `grpc.max.message.bytes`, or less if the heap is too small for it.
+    static int maxGrpcMessageBytes(BrokerConfig config) {
+        return Math.min(
+                config.get(BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES),
+                MemoryLimits.of(config).maxRequestBytes());
+    }
+
     static GrpcServer.ListenerConfig listener(
             BrokerConfig config, AuthenticationService authentication) {
         return new GrpcServer.ListenerConfig(
                 config.listenAddress().toSocketAddress(),
-                config.get(BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES),
+                maxGrpcMessageBytes(config),
                 config.get(BrokerConfigKey.CONNECTION_CALLS_MAX),
                 Math.min(
-                        config.get(BrokerConfigKey.MAX_CONNECTIONS),
+                        Objects.requireNonNullElse(
+                                config.find(BrokerConfigKey.MAX_CONNECTIONS),
+                                MemoryLimits.of(config).defaultMaxConnections()),
                         DESCRIPTORS.clientConnections()),
                 config.get(BrokerConfigKey.GROUP_SESSION_TIMEOUT_MS)
                         - GrpcServer.KEEP_ALIVE_TIME_MS
@@ -219,7 +229,7 @@ final class ComponentConfigs {
     static ApiLimits limits(BrokerConfig config) {
         return new ApiLimits(
                 config.get(BrokerConfigKey.MESSAGE_MAX_BYTES),
-                config.get(BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES),
+                maxGrpcMessageBytes(config),
                 produceCreditBytes(config),
                 config.get(BrokerConfigKey.STREAM_IDLE_MS),
                 config.get(BrokerConfigKey.STREAM_SUBSCRIPTIONS_MAX),

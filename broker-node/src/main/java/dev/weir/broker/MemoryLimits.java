@@ -4,6 +4,7 @@ package dev.weir.broker;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.group.core.GroupMemoryBudget;
+import dev.weir.broker.grpc.GrpcReceiveBudgets;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.ListenerMemoryBudgets;
 import dev.weir.broker.limits.MemoryBudget;
@@ -11,6 +12,7 @@ import dev.weir.broker.limits.ParentMemoryBudget;
 import dev.weir.broker.limits.ResourceUsageRegistry;
 import dev.weir.broker.limits.ResponseMemoryLimiter;
 import dev.weir.broker.limits.TopicMemory;
+import dev.weir.broker.net.NodeChannels;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.core.ReplicationLane;
@@ -39,12 +41,21 @@ record MemoryLimits(long heapBytes, long unitBytes) {
     private static final int PRODUCER_STATE_DIVISOR = 16;
     private static final int NODE_DIVISOR = 8;
     private static final long MIN_NODE_BYTES = 12 << 20;
+    private static final int LARGEST_REQUEST_DIVISOR = 12;
     private static final int GRPC_BUFFERS_DIVISOR = 5;
-    private static final int KAFKA_BUFFERS_DIVISOR = 2;
+    private static final int RECEIVE_BUFFERS_DIVISOR = 2;
+
+    /// The default of `max.connections` is one for this much heap, and at least [#MIN_CONNECTIONS].
+    private static final int HEAP_BYTES_PER_CONNECTION = 32 << 10;
+
+    /// Gives one user 10,000.
+    private static final int MIN_CONNECTIONS = 12_500;
+
+    private static final int MAX_CONNECTIONS = 1_000_000;
 
     /// The uses of a node's memory.
     enum Share {
-        /// What clients do not control, such as the metadata or the buffers of idle connections.
+        /// Memory that has no owner, such as caches and the connections before their login.
         NODE,
         /// Including the pending offsets of transactions, which may add half.
         GROUPS,
@@ -54,8 +65,10 @@ record MemoryLimits(long heapBytes, long unitBytes) {
         REPLICATION,
         /// Serialized responses without records.
         RESPONSES,
-        /// What the budgets below the parent may hold beyond their owners' shares.
+        /// The small excess that each budget below the parent allows beyond its owners' shares.
         EXCESS,
+        /// The one request that may overdraw the parent.
+        LARGEST_REQUEST,
         /// The parent budget. On the heap, the partition replicas take their memory from it.
         PARENT
     }
@@ -89,9 +102,20 @@ record MemoryLimits(long heapBytes, long unitBytes) {
                 / TransactionalProducerIds.SHARD_COUNT;
     }
 
-    /// Returns the number of partition replicas that a node with this heap size may host.
-    static int maxReplicas() {
-        return TopicMemory.maxReplicas(Runtime.getRuntime().maxMemory());
+    /// Returns the number of partition replicas that a node may host.
+    int maxReplicas() {
+        return TopicMemory.maxReplicas(maxReplicaBytes());
+    }
+
+    /// Returns the size of the largest request that the node buffers for a client.
+    int maxRequestBytes() {
+        return (int) Math.min(NodeChannels.MAX_MESSAGE_BYTES, heapBytes / LARGEST_REQUEST_DIVISOR);
+    }
+
+    /// Returns the default of `max.connections`. Each connection must also fit its owner's share of
+    /// the heap's parent budget.
+    int defaultMaxConnections() {
+        return Math.clamp(heapBytes / HEAP_BYTES_PER_CONNECTION, MIN_CONNECTIONS, MAX_CONNECTIONS);
     }
 
     /// Returns the limit for batches from leaders, per replication lane.
@@ -117,7 +141,7 @@ record MemoryLimits(long heapBytes, long unitBytes) {
         var shares = new EnumMap<Share, Long>(Share.class);
         shares.put(Share.NODE, heapBytes / NODE_DIVISOR);
         shares.put(Share.RESPONSES, responseBytes());
-        long bufferBytes = heapBytes / GRPC_BUFFERS_DIVISOR + heapBytes / KAFKA_BUFFERS_DIVISOR;
+        long bufferBytes = heapBytes / GRPC_BUFFERS_DIVISOR + heapBytes / RECEIVE_BUFFERS_DIVISOR;
         shares.put(
                 Share.EXCESS,
                 MemoryBudget.excessBytes(fetchBytes() + forwardedFetchBytes() + bufferBytes));
@@ -126,16 +150,21 @@ record MemoryLimits(long heapBytes, long unitBytes) {
 
     /// The minimum only keeps a node working whose heap is smaller than the supported 64 MB.
     private Map<Share, Long> withParent(Map<Share, Long> shares) {
+        shares.put(Share.LARGEST_REQUEST, (long) maxRequestBytes());
         long fixedBytes = shares.values().stream().mapToLong(Long::longValue).sum();
-        shares.put(Share.PARENT, Math.max(heapBytes - fixedBytes, heapBytes / 8));
+        shares.put(Share.PARENT, Math.max(heapBytes - fixedBytes, heapBytes / 16));
         return shares;
     }
 
-    /// Returns the part of the heap's parent budget that `replicas` partition replicas take. A
-    /// third always remains for requests.
+    /// Returns the part of the heap's parent budget that `replicas` partition replicas take. It is
+    /// less than they need only if a node with a larger heap has assigned them.
     long replicaBytes(int replicas) {
-        return Math.min(
-                (long) replicas * TopicMemory.REPLICA_BYTES, parentBytes(heapShares()) / 3 * 2);
+        return Math.min((long) replicas * TopicMemory.REPLICA_BYTES, maxReplicaBytes());
+    }
+
+    /// A quarter of the parent always remains for requests.
+    private long maxReplicaBytes() {
+        return parentBytes(heapShares()) / 4 * 3;
     }
 
     private static long parentBytes(Map<Share, Long> shares) {
@@ -177,22 +206,28 @@ record MemoryLimits(long heapBytes, long unitBytes) {
                 new ListenerMemoryBudgets(
                         heap.add("produce-requests", unitBytes),
                         heap.add("other-requests", unitBytes),
-                        new FetchMemoryLimiter(direct.add("fetched-records", fetchBytes())),
+                        new FetchMemoryLimiter(
+                                direct.addLowPriority("fetched-records", fetchBytes())),
                         responses),
                 new ListenerMemoryBudgets(
                         heap.add("forwarded-produce-requests", unitBytes),
                         heap.add("forwarded-other-requests", unitBytes),
                         new FetchMemoryLimiter(
-                                direct.add("forwarded-fetched-records", forwardedFetchBytes())),
+                                direct.addLowPriority(
+                                        "forwarded-fetched-records", forwardedFetchBytes())),
                         responses),
                 new FetchMemoryLimiter(heap.add("consume-batches", largeBatchBytes())),
-                heap.add("consume-streams", limitForShare(unitBytes / 2)),
-                heap.add("subscriptions", 2 * unitBytes),
-                heap.add("fetch-sessions", limitForShare(unitBytes)),
-                direct.add(
-                        "grpc-receive-buffers",
-                        Math.max(heapBytes / GRPC_BUFFERS_DIVISOR, 2L * maxMessageBytes)),
-                direct.add("kafka-receive-buffers", heapBytes / KAFKA_BUFFERS_DIVISOR),
+                heap.addLowPriority("consume-streams", limitForShare(unitBytes / 2)),
+                heap.addLowPriority("subscriptions", 2 * unitBytes),
+                heap.addLowPriority("fetch-sessions", limitForShare(unitBytes)),
+                heap.addOptional("slow-produce-requests", limitForShare(4 * unitBytes)),
+                new GrpcReceiveBudgets(
+                        direct.add("receive-buffers", heapBytes / RECEIVE_BUFFERS_DIVISOR),
+                        direct.addOptional("grpc-windows", heapBytes / GRPC_BUFFERS_DIVISOR),
+                        direct.addLowPriority(
+                                "grpc-messages",
+                                Math.max(heapBytes / GRPC_BUFFERS_DIVISOR, 2L * maxMessageBytes)),
+                        heap.addLowPriority("connections", parentBytes(heapShares()))),
                 replicas -> heap.parent.reserve(replicaBytes(replicas)));
     }
 
@@ -206,12 +241,25 @@ record MemoryLimits(long heapBytes, long unitBytes) {
             var budget = new ParentMemoryBudget(limitBytes);
             this.parent = budget;
             this.registry = registry;
-            registry.register(() -> budget.usage(name));
+            registry.registerUnmonitored(() -> budget.usage(name));
         }
 
         MemoryBudget add(String name, long limitBytes) {
             var budget = new MemoryBudget(limitBytes, parent);
-            registry.register(() -> budget.usage(name));
+            registry.registerBudget(name, budget);
+            return budget;
+        }
+
+        MemoryBudget addLowPriority(String name, long limitBytes) {
+            var budget = MemoryBudget.lowPriority(limitBytes, parent);
+            registry.registerBudget(name, budget);
+            return budget;
+        }
+
+        /// Adds a budget without which its clients still work, so health does not report it.
+        MemoryBudget addOptional(String name, long limitBytes) {
+            var budget = MemoryBudget.lowPriority(limitBytes, parent);
+            registry.registerUnmonitored(() -> budget.usage(name));
             return budget;
         }
     }

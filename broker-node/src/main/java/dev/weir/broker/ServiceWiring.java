@@ -27,6 +27,7 @@ import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.group.GroupService;
 import dev.weir.broker.grpc.ConnectionIdentifier;
+import dev.weir.broker.grpc.GrpcReceiveBudgets;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.grpc.InProcessGrpcServer;
 import dev.weir.broker.grpc.RequestQuotaInterceptor;
@@ -201,8 +202,8 @@ public final class ServiceWiring implements AutoCloseable {
     /// @param consumeStreams for the read-ahead credit of `Consume` streams
     /// @param subscriptions for the subscriptions of all fetch streams
     /// @param fetchSessions for Kafka's fetch sessions
-    /// @param grpcBuffers for what gRPC calls have received and their handlers have not
-    /// @param kafkaBuffers for what was read from Kafka connections before reading was paused
+    /// @param slowRequests for Kafka Produce requests that arrive slowly
+    /// @param received for connections, and for the bytes that they have received and not processed
     /// @param onReplicaCount takes the memory of that many partition replicas out of the budgets
     public record Budgets(
             ListenerMemoryBudgets clients,
@@ -211,8 +212,8 @@ public final class ServiceWiring implements AutoCloseable {
             MemoryBudget consumeStreams,
             MemoryBudget subscriptions,
             MemoryBudget fetchSessions,
-            MemoryBudget grpcBuffers,
-            MemoryBudget kafkaBuffers,
+            MemoryBudget slowRequests,
+            GrpcReceiveBudgets received,
             IntConsumer onReplicaCount) {
 
         long sumOfFetchMemory(ToLongFunction<FetchMemoryLimiter> value) {
@@ -564,12 +565,15 @@ public final class ServiceWiring implements AutoCloseable {
                         state,
                         listener.authentication(),
                         budgets.of(listener.peerType()),
-                        budgets.kafkaBuffers(),
+                        budgets.received().buffers(),
+                        budgets.slowRequests(),
                         resources.quotas(),
                         workers,
                         admin,
                         metrics,
-                        Math.max(listener.maxMessageBytes(), NodeChannels.MAX_MESSAGE_BYTES),
+                        isInternal
+                                ? NodeChannels.MAX_MESSAGE_BYTES
+                                : MemoryLimits.of(dependencies.config()).maxRequestBytes(),
                         isInternal),
                 streams,
                 new GatewayService(

@@ -4,12 +4,15 @@ package dev.weir.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.MemoryLimits.Share;
+import dev.weir.broker.admission.ConnectionAdmission;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.MemoryBudget.Admission;
 import dev.weir.broker.limits.ResourceUsageRegistry;
+import dev.weir.broker.limits.TopicMemory;
 import dev.weir.common.ResourceOwner;
 import dev.weir.replica.core.ReplicationLane;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -66,11 +69,13 @@ class MemoryLimitsTest {
                         node.subscriptions(),
                         node.fetchSessions(),
                         node.consumeStreams(),
+                        node.slowRequests(),
+                        node.received().connections(),
                         node.clients().produce(),
                         node.clients().requests(),
                         node.nodes().produce(),
                         node.nodes().requests());
-        var offHeap = List.of(node.grpcBuffers(), node.kafkaBuffers());
+        var offHeap = List.of(node.received().windows(), node.received().messages(), node.received().buffers());
         var tenant = ResourceOwner.user("tenant");
 
         for (var budget : Stream.concat(onHeap.stream(), offHeap.stream()).toList()) {
@@ -89,6 +94,32 @@ class MemoryLimitsTest {
                         budget ->
                                 budget.forOwner(ResourceOwner.user("other"))
                                         .tryAcquireWithinShare(16 << 10));
+    }
+
+    /// With `-Xmx512m`, the JVM reports a usable heap of at least 455 MiB.
+    @ParameterizedTest
+    @ValueSource(longs = {56, 227, 256, 455, 65_536})
+    void allReplicasThatANodeAcceptsFitIntoTheParent(long heapMib) {
+        var limits = MemoryLimits.of(heapMib << 20, 30);
+
+        assertThat(limits.replicaBytes(limits.maxReplicas()))
+                .isEqualTo((long) limits.maxReplicas() * TopicMemory.REPLICA_BYTES)
+                .isLessThan(limits.heapShares().get(Share.PARENT));
+        assertThat(limits.maxReplicas() == 10_000).isEqualTo(heapMib >= 455);
+        assertThat(limits.maxRequestBytes() == 33 << 20).isEqualTo(heapMib >= 455);
+    }
+
+    @Test
+    void oneUserHasMemoryForTenThousandConnectionsWithTheDefaultHeap() {
+        var limits = MemoryLimits.of(455L << 20, 30);
+        var node = limits.createBudgets(MESSAGE_BYTES, new ResourceUsageRegistry());
+        var connections = node.received().connections().forOwner(ResourceOwner.user("tenant"));
+
+        assertThat(limits.defaultMaxConnections() * 4 / 5).isGreaterThanOrEqualTo(10_000);
+        for (int i = 0; i < 10_000; i++) {
+            assertThat(connections.tryAcquireWithinShare(ConnectionAdmission.CONNECTION_BYTES))
+                    .isTrue();
+        }
     }
 
     private static List<MemoryBudget> budgets(MemoryLimits shares) {
