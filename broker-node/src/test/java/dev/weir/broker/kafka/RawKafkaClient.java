@@ -16,6 +16,9 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
 
 /// A minimal Kafka protocol client on a plain socket, for sending requests and bytes that a real
 /// client would not send.
@@ -69,7 +72,7 @@ public final class RawKafkaClient implements AutoCloseable {
     }
 
     /// Returns a request frame, including its length prefix.
-    static byte[] frame(KafkaApi api, int version, int correlationId, ApiMessage body) {
+    public static byte[] frame(KafkaApi api, int version, int correlationId, ApiMessage body) {
         var header =
                 new RequestHeaderData()
                         .setRequestApiKey(api.key())
@@ -123,6 +126,19 @@ public final class RawKafkaClient implements AutoCloseable {
                     "expected correlation id " + id + ", but received " + response.correlationId());
         }
         return response.as(empty, api, version);
+    }
+
+    /// Sends all requests before it reads their responses, which must fit the socket's buffers.
+    public <T extends ApiMessage> List<T> callAll(
+            KafkaApi api, int version, List<? extends ApiMessage> bodies, Supplier<T> empty) {
+        for (ApiMessage body : bodies) {
+            send(api, version, body);
+        }
+        var responses = new ArrayList<T>();
+        while (responses.size() < bodies.size()) {
+            responses.add(receive().as(empty.get(), api, version));
+        }
+        return responses;
     }
 
     /// Reads responses until the one with `correlationId` arrives. If nothing arrives for 500 ms,

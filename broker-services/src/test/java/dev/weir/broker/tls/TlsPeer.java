@@ -23,7 +23,7 @@ import javax.net.ssl.TrustManager;
 
 /// A TLS client on plain JDK sockets, with the files of one directory. Its connections share an
 /// `SSLContext`, so it resumes sessions whenever the server allows it.
-final class TlsPeer {
+public final class TlsPeer {
     static final int TIMEOUT_MS = 30_000;
 
     /// An ApiVersions request of version 0 with correlation ID 7.
@@ -31,7 +31,7 @@ final class TlsPeer {
 
     private final SSLContext context;
 
-    TlsPeer(Path directory) {
+    public TlsPeer(Path directory) {
         var files = new ReloadingTls(directory, _ -> {});
         try {
             context = SSLContext.getInstance("TLS");
@@ -54,7 +54,7 @@ final class TlsPeer {
     }
 
     /// Adds TLS to a socket without starting the handshake.
-    SSLSocket over(Socket plain, String... applicationProtocols) throws IOException {
+    public SSLSocket over(Socket plain, String... applicationProtocols) throws IOException {
         var socket =
                 (SSLSocket)
                         context.getSocketFactory()
@@ -102,7 +102,7 @@ final class TlsPeer {
     }
 
     /// Reads until the server closes or resets the connection, and returns what it sent.
-    static byte[] readToEnd(Socket socket) throws IOException {
+    public static byte[] readToEnd(Socket socket) throws IOException {
         var received = new ByteArrayOutputStream();
         try {
             socket.getInputStream().transferTo(received);
