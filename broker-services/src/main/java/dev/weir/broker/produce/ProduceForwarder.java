@@ -87,8 +87,7 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
         return routes.tryLocal(partition, epoch);
     }
 
-    /// Records that a batch routed to the local replica was appended, failed, or is being forwarded
-    /// instead.
+    /// Records that a batch routed to the local replica was appended or has failed.
     void onLocalEnded(TopicIdPartition partition) {
         if (routes.onLocalEnded(partition)) {
             execute(
@@ -99,6 +98,12 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
                         }
                     });
         }
+    }
+
+    /// Like [#onLocalEnded], for a batch that was passed to [#forward] instead. Takes effect only
+    /// after that batch is queued, because a running task could otherwise send a later one first.
+    void onLocalReturned(TopicIdPartition partition) {
+        execute(() -> onLocalEnded(partition));
     }
 
     /// Queues a batch for its partition's leader, behind the batches forwarded earlier.

@@ -104,7 +104,7 @@ final class SubmittedBatch implements ProduceListener {
                     when !isUnknown && bytes != null && forwarder != null -> {
                 unappended = null;
                 forwarder.forward(this, bytes, true);
-                forwarder.onLocalEnded(partition);
+                forwarder.onLocalReturned(partition);
             }
             case ProduceOutcome.MissingKeys(_, var indexes) -> {
                 listener.onRecordsRejected(
