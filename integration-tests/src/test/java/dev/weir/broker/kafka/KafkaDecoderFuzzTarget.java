@@ -27,6 +27,7 @@ public final class KafkaDecoderFuzzTarget {
     /// their instrumentation.
     public static void fuzzerInitialize() {
         var _ = ApiMessageType.values();
+        GrpcDecoderFuzzTarget.fuzzerInitialize();
     }
 
     /// Decodes a request without its length prefix.
