@@ -167,8 +167,8 @@ final class FollowerSessionManager {
 
     // ---- messages from followers
 
-    /// Handles a follower's request to open a session. Ignores a stale request, and rejects one
-    /// whose leader epoch, incarnation or directory does not match the metadata.
+    /// Handles a follower's request to open a session. Rejects a request for an earlier session,
+    /// and one whose leader epoch, incarnation or directory does not match the metadata.
     void onOpen(int fromNode, ReplicaMessage.OpenSession open) {
         var follower = followers.get(fromNode);
         var replica = context.committed().replica(fromNode);
@@ -176,6 +176,7 @@ final class FollowerSessionManager {
             return;
         }
         if (follower.isStale(open.session())) {
+            onRepeatedOpen(follower, open);
             return;
         }
         if (open.leaderEpoch() != leaderEpoch
@@ -189,6 +190,16 @@ final class FollowerSessionManager {
         follower.begin(open.session(), open.lane());
         follower.setDiskFull(open.isDiskFull());
         respondToOpen(follower, open);
+    }
+
+    /// Responds again, in case the first response was lost. If it was only late, the follower gets
+    /// it first, and this one has no effect.
+    private void onRepeatedOpen(FollowerSession follower, ReplicaMessage.OpenSession open) {
+        if (follower.isPushing() && open.session().equals(follower.id())) {
+            context.emit(new ReplicaEffect.ForcePush(follower.nodeId()));
+        } else {
+            ReplicaMessageRejector.reject(follower.nodeId(), open, context);
+        }
     }
 
     private void respondToOpen(FollowerSession follower, ReplicaMessage.OpenSession open) {

@@ -19,11 +19,12 @@ import java.util.Objects;
 /// Not thread-safe: owned by the replica's state machine.
 final class FollowerState implements EpochState {
 
-    /// The initial timeout for the leader's first response in a session.
+    /// How long a follower waits for the leader's first response before it repeats its request. The
+    /// request keeps its session id, so a leader that is only slow does not have to start again.
     static final long OPEN_TIMEOUT_MS = 500;
 
-    /// The limit to which [#OPEN_TIMEOUT_MS] doubles while responses arrive too late.
-    static final long MAX_OPEN_TIMEOUT_MS = 32_000;
+    /// The limit to which [#OPEN_TIMEOUT_MS] doubles.
+    static final long MAX_OPEN_TIMEOUT_MS = 4_000;
 
     /// How long a [ReplicaEvent.SlowTransfer] postpones that timeout. It spans the gap between the
     /// events of two consecutive messages.
@@ -75,9 +76,6 @@ final class FollowerState implements EpochState {
     private int failures;
     private long openTimeoutMs = OPEN_TIMEOUT_MS;
 
-    /// Whether a session timed out and no late response to it has arrived yet.
-    private boolean hasTimedOut;
-
     /// The number of consecutive truncations that were rejected because they would have removed
     /// committed records.
     private int rejectedTruncations;
@@ -120,18 +118,23 @@ final class FollowerState implements EpochState {
         lane = newLane;
         accepted = false;
         ackDue = false;
+        openTimeoutMs = OPEN_TIMEOUT_MS;
+        sendOpen(opened);
+    }
+
+    private void sendOpen(ReplicationSessionId opened) {
         nextActionMs = context.nowMs() + openTimeoutMs;
         var end = context.ends().appended();
         var isEmpty = end == context.log().logStartOffset();
         context.emit(
                 new ReplicaEffect.Send(
                         leaderId,
-                        newLane,
+                        lane,
                         new ReplicaMessage.OpenSession(
                                 opened,
                                 leaderEpoch,
                                 context.identity().directoryId(),
-                                newLane,
+                                lane,
                                 end,
                                 isEmpty ? -1 : context.log().latestEpoch(),
                                 context.highWatermark().offset(),
@@ -210,9 +213,6 @@ final class FollowerState implements EpochState {
         }
         if (fromNode != leaderId || !message.session().equals(session)) {
             ReplicaMessageRejector.drop(message, context);
-            if (fromNode == leaderId && hasTimedOut) {
-                onLateResponse();
-            }
             return;
         }
         switch ((ReplicaMessage.ToFollower) message) {
@@ -224,15 +224,6 @@ final class FollowerState implements EpochState {
     }
 
     // ---- the leader's first response
-
-    /// Doubles the open timeout, because the connection's round trip exceeds it. With a fixed
-    /// timeout, the pushes of abandoned sessions would keep the connection saturated, and no
-    /// session would ever get a response in time.
-    private void onLateResponse() {
-        hasTimedOut = false;
-        openTimeoutMs = Math.min(2 * openTimeoutMs, MAX_OPEN_TIMEOUT_MS);
-        extendOpenTimeout(openTimeoutMs);
-    }
 
     private void extendOpenTimeout(long timeoutMs) {
         if (session != null && !accepted) {
@@ -348,8 +339,6 @@ final class FollowerState implements EpochState {
     /// Completes a push whose batches, if any, are now in the log.
     private void accept(ReplicaMessage.Push push) {
         accepted = true;
-        hasTimedOut = false;
-        openTimeoutMs = OPEN_TIMEOUT_MS;
         failures = 0;
         rejectedTruncations = 0;
         var end = context.ends().appended();
@@ -420,8 +409,8 @@ final class FollowerState implements EpochState {
         if (session == null) {
             open(laneByIsr());
         } else {
-            hasTimedOut = true;
-            fail();
+            openTimeoutMs = Math.min(2 * openTimeoutMs, MAX_OPEN_TIMEOUT_MS);
+            sendOpen(session);
         }
     }
 

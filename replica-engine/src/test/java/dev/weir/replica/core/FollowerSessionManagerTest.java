@@ -162,13 +162,15 @@ class FollowerSessionManagerTest {
     }
 
     @Test
-    void ignoresStaleSessionNumber() {
+    void repeatedOrStaleRequestGetsAResponseAndKeepsTheSession() {
         leader.open(OTHER, 7, 1, 0, -1);
         leader.otherEffects.clear();
 
         leader.open(OTHER, 7, 1, 0, -1);
         leader.open(OTHER, 6, 1, 0, -1);
 
+        assertThat(leader.take(ReplicaEffect.ForcePush.class)).hasSize(1);
+        assertThat(rejections()).containsExactly(new ReplicaMessage.Rejected(session(OTHER, 6), 1));
         assertThat(leader.otherEffects).isEmpty();
     }
 

@@ -131,10 +131,16 @@ class FollowerStateTest {
     }
 
     @Test
-    void reopensWithHigherSessionNumberAfterTimeout() {
+    void repeatsItsRequestAndReopensWithHigherSessionNumberOnlyIfRejected() {
         var first = follow(Durability.FSYNC, true);
 
-        follower.tick(FollowerState.OPEN_TIMEOUT_MS);
+        for (int waitMs : List.of(500, 1_000, 2_000, 4_000, 4_000)) {
+            follower.tick(waitMs - 1);
+            assertThat(opensNothing()).as("within %d ms", waitMs).isTrue();
+            follower.tick(1);
+            assertThat(opened()).isEqualTo(first);
+        }
+        follower.receive(OTHER, new ReplicaMessage.Rejected(first.session(), 5));
         assertThat(opensNothing()).isTrue();
         follower.tick(FollowerState.MIN_BACKOFF_MS);
 
