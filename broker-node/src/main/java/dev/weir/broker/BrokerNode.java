@@ -26,6 +26,7 @@ import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleSettings;
 import dev.weir.broker.limits.NodeProbes;
 import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.limits.RequestScheduler;
 import dev.weir.broker.limits.ResourceUsageRegistry;
 import dev.weir.broker.limits.TopicMemory;
 import dev.weir.broker.logging.Logging;
@@ -316,15 +317,18 @@ public final class BrokerNode implements AutoCloseable {
                         loops.workerLoops(),
                         data.workers(),
                         () -> pauses.withoutPauses(data.oldestFlushMs()),
-                        () -> TimeUnit.MILLISECONDS.toNanos(pauses.runningMs()));
-        metadata.monitorStalls(stallMonitor, stallMonitor::eventLoopStallMs);
+                        pauses::runningMs);
+        metadata.monitorStalls(stallMonitor::stallMs, stallMonitor::eventLoopAgeMs);
+        for (var worker : loops.workerLoops()) {
+            RequestScheduler.install(worker, stallMonitor::workerQueueAgeMs);
+        }
 
         warnIfOlderCopy(data, metadata);
         startThrottles(throttles, source);
         NodeGauges.registerProducerState(metrics, producerState);
         resourceUsage.register(() -> producerState.usage(source.image().security()::userNames));
         var loop = loops.workers().next();
-        var replication = startReplication(data, links, metadata.channels(), loop);
+        var replication = startReplication(data, links, metadata, loop);
         var peerClient = new PeerClient(peerChannels(metadata.channels(), replication));
         links.setReader(new RepairFetcher(peerClient, config.nodeId())::read);
         var confirmer =
@@ -333,7 +337,8 @@ public final class BrokerNode implements AutoCloseable {
         links.setLeadershipCheck(confirmer::confirm);
         NodeGauges.register(
                 metrics,
-                new NodeGauges.Sources(state, data, source, assignedOffset, stallMonitor, gc));
+                new NodeGauges.Sources(
+                        state, data, source, assignedOffset, stallMonitor::oldestWorkMs, gc));
         var retention = new RetentionWarningMonitor(config, data, problems);
         services =
                 createServices(
@@ -484,14 +489,15 @@ public final class BrokerNode implements AutoCloseable {
     private ReplicationTransport startReplication(
             DataDirectories data,
             DeferredReplicaLinks links,
-            NodeChannels channels,
+            NodeMetadataAccess metadata,
             EventLoop loop) {
         var transport =
                 ReplicationTransportFactory.start(
                         config,
                         data,
                         links,
-                        new ReplicationTransportFactory.Network(channels, loop),
+                        new ReplicationTransportFactory.Network(
+                                metadata.channels(), loop, metadata.source()::image),
                         metrics);
         shutdown.add(Component.REPLICATION, transport::close);
         return transport;
@@ -554,7 +560,7 @@ public final class BrokerNode implements AutoCloseable {
                         data.paths(),
                         assignedOffset,
                         data::flushActivity,
-                        stallMonitor,
+                        stallMonitor::oldestWorkMs,
                         problems,
                         resourceUsage,
                         gc::isOverloaded,
@@ -637,7 +643,7 @@ public final class BrokerNode implements AutoCloseable {
                                 source.gateway(),
                                 data.partitions(),
                                 assignedOffset::offset,
-                                stallMonitor,
+                                stallMonitor::stallMs,
                                 stallMonitor::eventLoopStallMs,
                                 () -> data.clock().anomaly().isPresent(),
                                 gc::pressure,

@@ -9,12 +9,15 @@ import dev.weir.broker.replication.DeferredReplicaLinks;
 import dev.weir.broker.replication.LocalReplicaInbox;
 import dev.weir.broker.replication.NodeIdentity;
 import dev.weir.broker.replication.ReplicationTransport;
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.storage.DataDirectories;
 
 import io.netty.channel.EventLoop;
 
 import java.util.EnumMap;
+import java.util.function.Supplier;
 
 /// Creates a node's [ReplicationTransport] with its memory budgets, and connects it to the local
 /// partitions.
@@ -26,7 +29,12 @@ final class ReplicationTransportFactory {
     ///
     /// @param channels opens connections to other nodes
     /// @param loop runs the transport's timers
-    record Network(NodeChannels channels, EventLoop loop) {}
+    /// @param image returns the latest metadata
+    record Network(NodeChannels channels, EventLoop loop, Supplier<ClusterImage> image) {
+        boolean isFenced(int nodeId) {
+            return image.get().brokers().broker(nodeId).map(BrokerState::isFenced).orElse(true);
+        }
+    }
 
     /// Creates the transport and makes `links`, which the partitions already hold, delegate to it.
     static ReplicationTransport start(
@@ -50,7 +58,7 @@ final class ReplicationTransportFactory {
                         new LocalReplicaInbox(data.partitions(), links),
                         network.channels(),
                         network.loop(),
-                        new ReplicationTransport.Resources(budgets, metrics));
+                        new ReplicationTransport.Resources(budgets, metrics, network::isFenced));
         links.setDelegate(transport);
         return transport;
     }

@@ -108,6 +108,36 @@ class SlowMachineIT {
         }
     }
 
+    /// One node leads all partitions of the heavy load, so it is much busier than the others.
+    @Test
+    void overloadedControllerKeepsItsRoleAndItsLeaderships() {
+        try (var cluster = ProcessCluster.start(directory, 3);
+                var client = cluster.connect()) {
+            cluster.createTopic(client, TOPIC, PARTITIONS);
+            cluster.createTopic(client, "heavy", 300);
+            int controller = cluster.controller(client);
+            var heavyPartitions =
+                    ProcessCluster.partitions(client, "heavy").stream()
+                            .filter(partition -> partition.leader().orElse(-1) == controller)
+                            .map(TopicDescription.Partition::partition)
+                            .toList();
+            var before = leaderEpochs(client);
+            try (var load = VerifiableWorkload.start(TOPIC, PARTITIONS, cluster.connection())) {
+                Result result;
+                try (var _ = new ProduceFlood(cluster.bootstrap(), "heavy", heavyPartitions);
+                        var _ = new CpuLimit(cluster.nodes())) {
+                    var duration = DURATION.dividedBy(2);
+                    result = measure("overload", client, load, () -> run(load, duration));
+                }
+
+                assertThat(result.elections).isZero();
+                assertThat(result.longestGap).isLessThan(STALL);
+                assertThat(leaderEpochs(client)).isEqualTo(before);
+                load.stopAndVerify();
+            }
+        }
+    }
+
     @Test
     void clusterKeepsItsControllerWhileAllDisksAreSlow() {
         withLoad(
@@ -262,6 +292,12 @@ class SlowMachineIT {
     private static List<Integer> partitionEpochs(WeirClient client) {
         return ProcessCluster.partitions(client, TOPIC).stream()
                 .map(TopicDescription.Partition::partitionEpoch)
+                .toList();
+    }
+
+    private static List<Integer> leaderEpochs(WeirClient client) {
+        return ProcessCluster.partitions(client, TOPIC).stream()
+                .map(TopicDescription.Partition::leaderEpoch)
                 .toList();
     }
 

@@ -18,6 +18,7 @@ import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -72,14 +73,10 @@ public final class CallerInterceptor implements ServerInterceptor {
         var method = call.getMethodDescriptor();
         LOG.debug("Received gRPC call {}", method.getFullMethodName());
         var service = method.getServiceName();
-        boolean isPublicApi =
-                service != null
-                        && service.startsWith("weir.")
-                        && !service.startsWith(INTERNAL_SERVICE_PREFIX);
         var rejection =
                 HealthGrpc.SERVICE_NAME.equals(service)
                         ? Optional.<ApiError>empty()
-                        : rejection(call.getAttributes(), isPublicApi);
+                        : rejection(call.getAttributes(), isPublicApi(method));
         if (rejection.isPresent()) {
             return reject(call, rejection.get());
         }
@@ -90,6 +87,14 @@ public final class CallerInterceptor implements ServerInterceptor {
                         call,
                         headers,
                         next);
+    }
+
+    /// Returns whether a method is one of Weir's and is meant for clients.
+    static boolean isPublicApi(MethodDescriptor<?, ?> method) {
+        var service = method.getServiceName();
+        return service != null
+                && service.startsWith("weir.")
+                && !service.startsWith(INTERNAL_SERVICE_PREFIX);
     }
 
     private Principal principal(@Nullable SocketAddress remote) {

@@ -180,6 +180,7 @@ public final class GrpcServer implements AutoCloseable {
                         .handshakeTimeout(
                                 setup.handshakeTimeoutMs() + firstBytesTimeoutMs(listener),
                                 TimeUnit.MILLISECONDS)
+                        .intercept(new RequestSchedulingInterceptor())
                         .intercept(
                                 new CallerInterceptor(
                                         state,

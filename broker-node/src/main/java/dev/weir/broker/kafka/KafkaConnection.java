@@ -7,6 +7,7 @@ import dev.weir.broker.limits.ArrivalMonitor;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
+import dev.weir.broker.limits.RequestScheduler;
 import dev.weir.broker.net.ClientConnectionRegistry;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.ResourceOwner;
@@ -18,7 +19,9 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.flush.FlushConsolidationHandler;
 
 import org.jspecify.annotations.Nullable;
@@ -40,9 +43,9 @@ import java.util.function.Supplier;
 /// Produce requests are pipelined, so that their acknowledgements can share flushes. Any other
 /// request waits until all earlier ones have completed, and blocks later ones.
 ///
-/// Reading pauses while the next request waits for memory, its quota or an earlier response, at
-/// [#MAX_IN_FLIGHT_REQUESTS] or [#MAX_IN_FLIGHT_BYTES], and while the client does not read its
-/// responses.
+/// Reading pauses while the next request waits for memory, its quota, its turn on the event loop or
+/// an earlier response, at [#MAX_IN_FLIGHT_REQUESTS] or [#MAX_IN_FLIGHT_BYTES], and while the
+/// client does not read its responses.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRegistry.Stream {
@@ -91,6 +94,8 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     private @Nullable InFlightRequest next;
     private long inFlightBytes;
     private boolean isReadPaused;
+    private boolean isWaitingForTurn;
+    private boolean hasInputEnded;
     private boolean isProcessing;
     private boolean isStopping;
     private boolean isOpen;
@@ -131,6 +136,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
                 ReceiveBufferLimiter.install(
                         ctx.channel(), this::bufferBudget, frames::expectedBytes);
         isOpen = true;
+        ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         streams.add(this);
 
         context.addConnections(1);
@@ -226,6 +232,16 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     }
 
     @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event instanceof ChannelInputShutdownEvent) {
+            hasInputEnded = true;
+            processInbound();
+        } else {
+            ctx.fireUserEventTriggered(event);
+        }
+    }
+
+    @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         processInbound();
     }
@@ -237,13 +253,37 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
             return;
         }
         isProcessing = true;
+        RequestScheduler.runTimed(this::readRequests);
+        isProcessing = false;
+        chargeInbound();
+        scheduleArrivalCheck();
+        if (!hasInputEnded) {
+            handlerContext().channel().config().setAutoRead(!isReadPaused || isStopping);
+        } else if (!canFinishReading()) {
+            var _ = handlerContext().close();
+        }
+    }
+
+    /// Returns whether the connection stays open for unread requests although the client has closed
+    /// it. A producer with `acks=0` regards them as delivered. The connection does not wait for a
+    /// quota or for a request that may take long, such as a fetch.
+    private boolean canFinishReading() {
+        return (next != null || !inbound.isEmpty())
+                && !isStopping
+                && !throttle.isReadPaused()
+                && handlerContext().channel().isWritable()
+                && inFlight.stream().allMatch(InFlightRequest::isPipelined);
+    }
+
+    private void readRequests() {
         while (!isStopping) {
             startNext();
             isReadPaused =
                     frames.isWaiting()
                             || next != null
                             || isFull()
-                            || (login != null && login.isBusy());
+                            || (login != null && login.isBusy())
+                            || mustWaitForTurn();
             if (isReadPaused) {
                 break;
             }
@@ -260,10 +300,22 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
                 removeInbound();
             }
         }
-        isProcessing = false;
-        chargeInbound();
-        scheduleArrivalCheck();
-        handlerContext().channel().config().setAutoRead(!isReadPaused || isStopping);
+    }
+
+    /// Returns whether received bytes must wait for the [RequestScheduler], and queues them if so.
+    private boolean mustWaitForTurn() {
+        var bytes = inbound.peek();
+        if (!isWaitingForTurn && bytes != null && bytes.isReadable()) {
+            isWaitingForTurn = !RequestScheduler.tryAdmit(this::owner, this::onTurn);
+        }
+        return isWaitingForTurn;
+    }
+
+    private void onTurn() {
+        isWaitingForTurn = false;
+        if (isOpen) {
+            processInbound();
+        }
     }
 
     /// Charges the buffers that remain while reading is paused, and disconnects if they do not fit.

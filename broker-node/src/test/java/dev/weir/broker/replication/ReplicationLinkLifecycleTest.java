@@ -25,6 +25,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -54,6 +55,44 @@ class ReplicationLinkLifecycleTest {
                     "the stream to the unresponsive leader times out",
                     () -> !follower.broken.isEmpty());
             assertThat(follower.links).hasValue(0);
+        } finally {
+            unresponsive.shutdownNow();
+        }
+    }
+
+    @Test
+    void keepsSilentStreamUntilControllerFencesThePeer() throws Exception {
+        var addresses = TestReplicationPeer.addresses();
+        var unresponsive = unresponsiveLeader(3);
+        try (var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
+            follower.areOthersFenced = false;
+            addresses.put(3, new Endpoint("127.0.0.1", unresponsive.getPort()));
+            follower.open(3, ReplicationLane.IN_SYNC);
+            await("the handshake completes", () -> follower.links.get() == 1);
+
+            await("the stream is silent", () -> follower.transport.isDisconnected(3));
+            assertThat(follower.broken).isEmpty();
+
+            follower.areOthersFenced = true;
+            await("the stream ends", () -> !follower.broken.isEmpty());
+        } finally {
+            unresponsive.shutdownNow();
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void endsSilentStreamToPeerThatIsNeverFenced() throws Exception {
+        var addresses = TestReplicationPeer.addresses();
+        var unresponsive = unresponsiveLeader(3);
+        try (var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
+            follower.areOthersFenced = false;
+            addresses.put(3, new Endpoint("127.0.0.1", unresponsive.getPort()));
+
+            follower.open(3, ReplicationLane.IN_SYNC);
+
+            await("the handshake completes", () -> follower.links.get() == 1);
+            await("the stream ends", () -> !follower.broken.isEmpty());
         } finally {
             unresponsive.shutdownNow();
         }

@@ -53,6 +53,10 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
     final AtomicLong pushedBytes = new AtomicLong();
     final Map<ReplicationLane, MemoryBudget> budgets = new EnumMap<>(ReplicationLane.class);
     final ReplicationTransport transport;
+
+    /// True by default, so that a silent stream ends soon.
+    volatile boolean areOthersFenced = true;
+
     private final int nodeId;
     private final EventLoops loops = EventLoops.start(1);
     private final NodeMetrics metrics = new NodeMetrics();
@@ -78,7 +82,7 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
                         this,
                         channels,
                         loops.workers(),
-                        new ReplicationTransport.Resources(budgets, this));
+                        new ReplicationTransport.Resources(budgets, this, _ -> areOthersFenced));
         var known = addresses.get(nodeId);
         try {
             server =

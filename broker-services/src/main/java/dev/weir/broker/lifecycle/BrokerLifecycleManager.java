@@ -86,7 +86,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     /// @param gateway sends requests to the controller
     /// @param partitions this node's replicas
     /// @param appliedOffset the offset of the last metadata image applied to the replicas
-    /// @param oldestWorkMs the age of the oldest unfinished work, in milliseconds
+    /// @param stallMs the node's longest stall time, in milliseconds; see [StallMonitor]
     /// @param eventLoopStallMs how long an event loop has been blocked, in milliseconds
     /// @param isClockUnreliable whether the node's wall clock is unreliable
     /// @param gcPressure the node's garbage collection pressure
@@ -100,7 +100,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
             ControllerGateway gateway,
             PartitionRegistry partitions,
             LongSupplier appliedOffset,
-            LongSupplier oldestWorkMs,
+            LongSupplier stallMs,
             LongSupplier eventLoopStallMs,
             BooleanSupplier isClockUnreliable,
             Supplier<GcPressure> gcPressure,
@@ -263,7 +263,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     }
 
     private boolean updateStalled() {
-        long ageMs = node.oldestWorkMs().getAsLong();
+        long ageMs = node.stallMs().getAsLong();
         if (isStalled != ageMs > STALL_THRESHOLD_MS) {
             isStalled = !isStalled;
             if (isStalled) {
@@ -362,7 +362,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
             session.heartbeat(
                     new Heartbeat(
                             node.appliedOffset().getAsLong(),
-                            node.oldestWorkMs().getAsLong(),
+                            node.stallMs().getAsLong(),
                             node.isClockUnreliable().getAsBoolean(),
                             node.eventLoopStallMs().getAsLong(),
                             node.gcPressure().get()));

@@ -1,100 +1,193 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.lifecycle;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 
-/// Measures how long this node's oldest unfinished flush or queued task has been waiting, which
-/// reveals a hung disk or an overloaded machine. Heartbeats carry the value, so the controller can
-/// detect a broker that is alive but makes no progress.
+/// Measures how long this node's work has been waiting, and distinguishes a node that is stalled
+/// from one that is only busy (ADR 0042).
 ///
-/// Each thread pool is measured by submitting a probe task to it.
+/// - The **age** of a queue is how long a probe task has been waiting in it. Health and metrics
+///   report it, and the node admits less client work while it is high.
+/// - The **stall time** is the part of the age in which the queue's thread has not run at all, as
+///   on a hung disk. Heartbeats carry it, and the controller moves leaders away from a stalled
+///   node. Moving them away from a busy node would move the load too, and add to it.
 ///
-/// Thread-safe.
-public final class StallMonitor implements LongSupplier {
-
-    private static final long NONE = Long.MIN_VALUE;
+/// A thread that runs and never gets to the probe may be in an endless loop. The stall time is
+/// therefore at least the age divided by [#BUSY_FACTOR].
+///
+/// Thread-safe. All results are in milliseconds. Each call submits new probes if they are due.
+public final class StallMonitor {
+    /// How many times longer than a blocked thread a running one may delay its queue.
+    static final int BUSY_FACTOR = 10;
 
     /// The minimum interval between probes, so that frequent callers do not wake the pools each
     /// time.
-    private static final long PROBE_INTERVAL_NS = 200_000_000;
+    private static final long PROBE_INTERVAL_MS = 200;
 
-    /// An event loop that has been blocked for longer is stalled, not just busy.
+    /// The stall time of an event loop above which the node's probes fail.
     private static final long STALL_THRESHOLD_MS = 5_000;
 
     private final List<Probe> eventLoops;
     private final Probe workers;
     private final LongSupplier oldestFlushMs;
-    private final LongSupplier nanoTime;
+    private final LongSupplier nowMs;
+    private final LongUnaryOperator cpuTime;
 
-    /// @param pendingSinceNs when the pending probe was submitted; [#NONE] once it has run
-    /// @param lastSentNs when the last probe was submitted
-    private record Probe(Executor pool, AtomicLong pendingSinceNs, AtomicLong lastSentNs) {
+    private record Delay(long ageMs, long stallMs) {
+        static final Delay NONE = new Delay(0, 0);
 
-        Probe(Executor pool, long nowNs) {
-            this(pool, new AtomicLong(NONE), new AtomicLong(nowNs - PROBE_INTERVAL_NS));
+        Delay max(Delay other) {
+            return new Delay(Math.max(ageMs, other.ageMs), Math.max(stallMs, other.stallMs));
         }
     }
 
     /// @param eventLoops the network threads, which serve connections and also run partition events
     /// @param workers the pool that runs the remaining partition events
     /// @param oldestFlushMs the age of the oldest flush in progress, or 0 if there is none
-    /// @param nanoTime monotonic time in nanoseconds, excluding pauses of this process
+    /// @param nowMs monotonic time, excluding pauses of this process
     public StallMonitor(
             List<? extends Executor> eventLoops,
             Executor workers,
             LongSupplier oldestFlushMs,
-            LongSupplier nanoTime) {
-        long nowNs = nanoTime.getAsLong();
-        this.eventLoops = eventLoops.stream().map(loop -> new Probe(loop, nowNs)).toList();
-        this.workers = new Probe(workers, nowNs);
+            LongSupplier nowMs) {
+        this(
+                eventLoops,
+                workers,
+                oldestFlushMs,
+                nowMs,
+                threadId -> ManagementFactory.getThreadMXBean().getThreadCpuTime(threadId));
+    }
+
+    /// @param cpuTime returns, for a thread id, a value that changes whenever that thread runs
+    StallMonitor(
+            List<? extends Executor> eventLoops,
+            Executor workers,
+            LongSupplier oldestFlushMs,
+            LongSupplier nowMs,
+            LongUnaryOperator cpuTime) {
         this.oldestFlushMs = oldestFlushMs;
-        this.nanoTime = nanoTime;
+        this.nowMs = nowMs;
+        this.cpuTime = cpuTime;
+        this.eventLoops = eventLoops.stream().map(loop -> new Probe(loop)).toList();
+        this.workers = new Probe(workers);
     }
 
-    /// Returns the age of the oldest unfinished work in milliseconds, and submits new probes if
-    /// they are due.
-    @Override
-    public long getAsLong() {
-        return Math.max(Math.max(oldestFlushMs.getAsLong(), ageMs(workers)), eventLoopStallMs());
+    /// Returns the age of the oldest unfinished flush or queued task.
+    public long oldestWorkMs() {
+        return allDelays().ageMs();
     }
 
-    /// Returns how long the most delayed event loop has been blocked, in milliseconds, and submits
-    /// new probes if they are due.
+    /// Returns the longest stall time of any thread. A flush counts with its whole age.
+    public long stallMs() {
+        return allDelays().stallMs();
+    }
+
+    /// Returns the age of the workers' queue.
+    public long workerQueueAgeMs() {
+        return workers.measure().ageMs();
+    }
+
+    /// Returns the longest time for which an event loop has not served its connections.
+    public long eventLoopAgeMs() {
+        return eventLoopDelays().ageMs();
+    }
+
+    /// Returns the longest stall time of an event loop.
     public long eventLoopStallMs() {
-        long oldestMs = 0;
-        for (var probe : eventLoops) {
-            oldestMs = Math.max(oldestMs, ageMs(probe));
-        }
-        return oldestMs;
+        return eventLoopDelays().stallMs();
     }
 
-    /// Returns whether an event loop has been blocked for so long that the node should get no
+    /// Returns whether an event loop has been stalled for so long that the node should get no
     /// traffic.
     public boolean areEventLoopsStalled() {
         return eventLoopStallMs() > STALL_THRESHOLD_MS;
     }
 
-    private long ageMs(Probe probe) {
-        long now = nanoTime.getAsLong();
-        var pendingSinceNs = probe.pendingSinceNs;
-        long sentAt = pendingSinceNs.get();
-        if (sentAt != NONE) {
-            return (now - sentAt) / 1_000_000;
+    private Delay allDelays() {
+        long flushMs = oldestFlushMs.getAsLong();
+        return new Delay(flushMs, flushMs).max(workers.measure()).max(eventLoopDelays());
+    }
+
+    private Delay eventLoopDelays() {
+        var longest = Delay.NONE;
+        for (var probe : eventLoops) {
+            longest = longest.max(probe.measure());
         }
-        if (now - probe.lastSentNs.get() < PROBE_INTERVAL_NS
-                || !pendingSinceNs.compareAndSet(NONE, now)) {
-            return 0;
+        return longest;
+    }
+
+    /// Measures one event loop or pool. While a probe waits in a pool, all threads of the pool are
+    /// occupied, so the one that ran the previous probe stands for them.
+    private final class Probe implements Runnable {
+        private static final long NO_THREAD = 0;
+
+        private final Executor pool;
+
+        @GuardedBy("this")
+        private boolean isPending;
+
+        @GuardedBy("this")
+        private long sentMs = nowMs.getAsLong() - PROBE_INTERVAL_MS;
+
+        @GuardedBy("this")
+        private long threadId = NO_THREAD;
+
+        @GuardedBy("this")
+        private long lastCpuTime;
+
+        /// When the thread was last found to have run, or when the probe was sent.
+        @GuardedBy("this")
+        private long progressMs;
+
+        Probe(Executor pool) {
+            this.pool = pool;
         }
-        probe.lastSentNs.set(now);
-        try {
-            probe.pool.execute(() -> pendingSinceNs.set(NONE));
-        } catch (RejectedExecutionException e) {
-            pendingSinceNs.set(NONE);
+
+        Delay measure() {
+            synchronized (this) {
+                long atMs = nowMs.getAsLong();
+                if (isPending) {
+                    if (hasThreadRun()) {
+                        progressMs = atMs;
+                    }
+                    long ageMs = atMs - sentMs;
+                    return new Delay(ageMs, Math.max(atMs - progressMs, ageMs / BUSY_FACTOR));
+                }
+                if (atMs - sentMs < PROBE_INTERVAL_MS) {
+                    return Delay.NONE;
+                }
+                var _ = hasThreadRun();
+                isPending = true;
+                sentMs = atMs;
+                progressMs = atMs;
+            }
+            try {
+                pool.execute(this);
+            } catch (RejectedExecutionException _) {
+                run();
+            }
+            return Delay.NONE;
         }
-        return 0;
+
+        /// Returns whether the thread has used a processor since the previous call.
+        @GuardedBy("this")
+        private boolean hasThreadRun() {
+            long previous = lastCpuTime;
+            lastCpuTime = threadId == NO_THREAD ? previous : cpuTime.applyAsLong(threadId);
+            return lastCpuTime != previous;
+        }
+
+        @Override
+        public synchronized void run() {
+            isPending = false;
+            threadId = Thread.currentThread().threadId();
+        }
     }
 }

@@ -193,7 +193,7 @@ final class IncomingLinkManager {
             var established = stream;
             if (established != null) {
                 established.tick();
-            } else if (++idleTicks > 2 * ReplicationStream.MAX_IDLE_TICKS) {
+            } else if (++idleTicks > ReplicationStream.HANDSHAKE_TICKS) {
                 calls.remove(this);
                 fail(
                         Status.DEADLINE_EXCEEDED

@@ -3,13 +3,13 @@ package dev.weir.broker.replication;
 
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.metrics.ReplicationLinkMeters;
-import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.core.ReplicationLane;
 
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntPredicate;
 
 /// The state and dependencies that all replication streams of a node share.
 ///
@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// @param budgets the memory budget of each lane, for batches that were received and not yet
 ///   written
 /// @param writabilityWaiters the partitions waiting for backpressure to end, by peer
-/// @param idleTimeouts decides when an idle stream is closed
+/// @param isFenced whether the controller has fenced a node
 /// @param closed set when the node shuts down; ended streams are no longer reported after that
 record LinkContext(
         UUID clusterId,
@@ -29,25 +29,19 @@ record LinkContext(
         Map<ReplicationLane, MemoryBudget> budgets,
         ReplicationLinkMeters meters,
         Map<ReplicationStream.Peer, WritabilityWaiters> writabilityWaiters,
-        LinkIdleTimeouts idleTimeouts,
+        IntPredicate isFenced,
         AtomicBoolean closed) {
 
-    LinkContext(
-            NodeIdentity self,
-            ReplicaInbox inbox,
-            Map<ReplicationLane, MemoryBudget> budgets,
-            ReplicationLinkMeters meters) {
+    LinkContext(NodeIdentity self, ReplicaInbox inbox, ReplicationTransport.Resources resources) {
         this(
                 self.clusterId(),
                 self.nodeId(),
                 self.incarnation(),
                 inbox,
-                budgets,
-                meters,
+                resources.budgets(),
+                resources.meters(),
                 new ConcurrentHashMap<>(),
-                new LinkIdleTimeouts(
-                        PauseDetector.instance()::timeoutExtensionMs,
-                        PauseDetector.instance()::runningMs),
+                resources.isFenced(),
                 new AtomicBoolean());
     }
 

@@ -144,9 +144,11 @@ final class OutgoingLink {
         }
     }
 
-    /// Returns whether the stream recently broke or failed to open and has not been reestablished.
+    /// Returns whether the stream is silent, or recently broke or failed to open and has not been
+    /// reestablished.
     synchronized boolean isDisconnected() {
-        return failures > 0 && System.nanoTime() - brokenNs < DISCONNECTED_WINDOW_NS;
+        return (attempt != null && attempt.stream().isSilent())
+                || (failures > 0 && System.nanoTime() - brokenNs < DISCONNECTED_WINDOW_NS);
     }
 
     private synchronized @Nullable ConnectionAttempt current() {

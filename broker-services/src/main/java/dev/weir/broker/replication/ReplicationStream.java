@@ -23,12 +23,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// One end of a bidirectional replication stream between two nodes, used on both the leader and the
 /// follower. It sends and receives frames, applies backpressure, and detects an unresponsive peer.
 ///
-/// The stream ends at most once and then notifies every partition that used it. It is ended if
-/// nothing arrives for [#MAX_IDLE_TICKS] ticks, or for longer if [LinkIdleTimeouts] extends the
-/// timeout. Ticks missed during a pause of this process count as one, and ticks during which
-/// reading was suspended do not count. Bytes of an incomplete frame count as activity. When a
-/// follower spends a whole tick receiving one frame, the partitions on both sides are notified,
-/// because their own timeouts would otherwise expire behind that frame.
+/// The stream ends at most once and then notifies every partition that used it. Every partition
+/// must then open a new session, which adds to the load of a peer that is only slow. A silent
+/// stream is therefore ended when the controller has fenced the peer, or after [#MAX_IDLE_TICKS] if
+/// only the connection has failed (ADR 0042).
+///
+/// Ticks missed during a pause of this process count as one, and ticks during which reading was
+/// suspended do not count. Bytes of an incomplete frame count as activity. When a follower spends a
+/// whole tick receiving one frame, the partitions on both sides are notified, because their own
+/// timeouts would otherwise expire behind that frame.
 ///
 /// Thread-safe, but inbound frames must be delivered one at a time.
 final class ReplicationStream implements FrameOutbox.Owner {
@@ -36,7 +39,15 @@ final class ReplicationStream implements FrameOutbox.Owner {
     /// The interval between liveness checks, in milliseconds.
     static final int TICK_MS = 400;
 
-    static final int MAX_IDLE_TICKS = 3;
+    /// The number of ticks without data from which a stream is silent. A peer sends at least every
+    /// second tick.
+    static final int SILENT_TICKS = 3;
+
+    /// The number of ticks without data after which a handshake is abandoned.
+    static final int HANDSHAKE_TICKS = 10;
+
+    /// The number of ticks without data after which a stream ends although its peer is not fenced.
+    static final int MAX_IDLE_TICKS = 30;
 
     /// The maximum number of partitions tracked for one stream. Deleted partitions are never
     /// removed, so beyond this limit the stream is ended and reopened.
@@ -55,7 +66,9 @@ final class ReplicationStream implements FrameOutbox.Owner {
     private volatile @Nullable UUID peerIncarnation;
     private volatile boolean paused;
     private volatile boolean hasReceived;
-    private int idleTicks;
+
+    /// Written only by the timer.
+    private volatile int idleTicks;
 
     /// Identifies a stream by the remote node's id and the lane.
     record Peer(int node, ReplicationLane lane) {}
@@ -261,10 +274,13 @@ final class ReplicationStream implements FrameOutbox.Owner {
                 outbox.reportReceiving();
                 notifySlowTransfer();
             }
-        } else if (context.idleTimeouts()
-                .checkExpired(peer, isEstablished(), (long) ++idleTicks * TICK_MS)) {
-            end("nothing was received for " + idleTicks * TICK_MS + " ms", null);
-            return;
+        } else {
+            int ticks = idleTicks + 1;
+            idleTicks = ticks;
+            if (ticks >= idleLimitTicks()) {
+                end("nothing was received for " + ticks * TICK_MS + " ms", null);
+                return;
+            }
         }
         if (partitions.size() > MAX_PARTITIONS) {
             end("the stream has been used by more than " + MAX_PARTITIONS + " partitions", null);
@@ -274,6 +290,18 @@ final class ReplicationStream implements FrameOutbox.Owner {
         if (outbox.isWritable()) {
             context.waiters(peer).resumeAll();
         }
+    }
+
+    private int idleLimitTicks() {
+        if (context.isFenced().test(peer.node())) {
+            return SILENT_TICKS;
+        }
+        return isEstablished() ? MAX_IDLE_TICKS : HANDSHAKE_TICKS;
+    }
+
+    /// Returns whether nothing has arrived for [#SILENT_TICKS].
+    boolean isSilent() {
+        return idleTicks >= SILENT_TICKS;
     }
 
     private void notifySlowTransfer() {

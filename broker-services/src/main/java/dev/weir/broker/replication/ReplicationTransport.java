@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.IntPredicate;
 
 /// Carries replication messages between this node and the others. It manages the streams that this
 /// node opens to leaders and those that followers open to it.
@@ -48,7 +49,7 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
             NodeChannels channels,
             ScheduledExecutorService timer,
             Resources resources) {
-        this.context = new LinkContext(self, inbox, resources.budgets(), resources.meters());
+        this.context = new LinkContext(self, inbox, resources);
         this.channels = channels;
         this.timer = timer;
         this.ticks =
@@ -61,12 +62,15 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
         this.incoming = new IncomingLinkManager(context, ticks::wake);
     }
 
-    /// The memory budgets and metrics that all streams share.
+    /// The memory budgets, metrics and metadata that all streams share.
     ///
     /// @param budgets limits the bytes that have been received but not yet written. Each lane has
     ///   its own budget, so that replicas that are catching up cannot starve in-sync replicas
+    /// @param isFenced whether the controller has fenced a node; must be thread-safe
     public record Resources(
-            Map<ReplicationLane, MemoryBudget> budgets, ReplicationLinkMeters meters) {
+            Map<ReplicationLane, MemoryBudget> budgets,
+            ReplicationLinkMeters meters,
+            IntPredicate isFenced) {
 
         public Resources {
             budgets = Map.copyOf(budgets);
@@ -164,8 +168,8 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
                 });
     }
 
-    /// Returns whether this node's in-sync stream to the leader `node` recently failed and has not
-    /// been reestablished.
+    /// Returns whether this node's in-sync stream to the leader `node` is silent, or recently
+    /// failed and has not been reestablished.
     public boolean isDisconnected(int node) {
         var link = outgoing.get(new ReplicationStream.Peer(node, ReplicationLane.IN_SYNC));
         return link != null && link.isDisconnected();

@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Tests how [StallMonitor] measures stalled executors and flushes, using a manual clock and task
@@ -19,17 +18,19 @@ class StallMonitorTest {
     private final ArrayDeque<Runnable> loop = new ArrayDeque<>();
     private final AtomicLong nowMs = new AtomicLong(1_000);
     private final AtomicLong flushMs = new AtomicLong();
+    private final AtomicLong cpuTime = new AtomicLong();
     private final StallMonitor monitor =
             new StallMonitor(
                     List.of(Runnable::run, loop::add),
                     pool::add,
                     flushMs::get,
-                    () -> TimeUnit.MILLISECONDS.toNanos(nowMs.get()));
+                    nowMs::get,
+                    _ -> cpuTime.get());
 
     @Test
     void ageIsZeroWhilePoolKeepsUp() {
         for (int beat = 0; beat < 5; beat++) {
-            assertThat(monitor.getAsLong()).isZero();
+            assertThat(monitor.oldestWorkMs()).isZero();
             pool.remove().run();
             loop.remove().run();
             nowMs.addAndGet(300);
@@ -38,35 +39,79 @@ class StallMonitorTest {
 
     @Test
     void ageGrowsWhileProbeIsQueued() {
-        monitor.getAsLong();
+        monitor.oldestWorkMs();
         nowMs.addAndGet(700);
-        assertThat(monitor.getAsLong()).isEqualTo(700);
+        assertThat(monitor.oldestWorkMs()).isEqualTo(700);
         nowMs.addAndGet(700);
-        assertThat(monitor.getAsLong()).isEqualTo(1_400);
+        assertThat(monitor.oldestWorkMs()).isEqualTo(1_400);
         // Only one probe is queued at a time, however long it waits.
         assertThat(pool).hasSize(1);
 
         pool.remove().run();
         loop.remove().run();
-        assertThat(monitor.getAsLong()).isZero();
+        assertThat(monitor.oldestWorkMs()).isZero();
     }
 
     @Test
     void reportsEventLoopStallSeparately() {
-        monitor.getAsLong();
+        monitor.oldestWorkMs();
         nowMs.addAndGet(700);
         assertThat(monitor.eventLoopStallMs()).isEqualTo(700);
 
         loop.remove().run();
         assertThat(monitor.eventLoopStallMs()).isZero();
-        assertThat(monitor.getAsLong()).isEqualTo(700);
+        assertThat(monitor.oldestWorkMs()).isEqualTo(700);
+    }
+
+    @Test
+    void busyThreadIsNotStalledUntilItStopsRunning() {
+        submitSecondProbes();
+
+        runThreadsFor(4_000);
+        assertThat(monitor.oldestWorkMs()).isEqualTo(4_000);
+        assertThat(monitor.eventLoopAgeMs()).isEqualTo(4_000);
+        assertThat(monitor.workerQueueAgeMs()).isEqualTo(4_000);
+        assertThat(monitor.stallMs()).isEqualTo(400);
+
+        nowMs.addAndGet(2_000);
+        assertThat(monitor.stallMs()).isEqualTo(2_000);
+        assertThat(monitor.eventLoopStallMs()).isEqualTo(2_000);
+    }
+
+    @Test
+    void threadInEndlessLoopIsStalledEventually() {
+        submitSecondProbes();
+
+        runThreadsFor(50_000);
+        assertThat(monitor.areEventLoopsStalled()).isFalse();
+
+        runThreadsFor(500);
+        assertThat(monitor.areEventLoopsStalled()).isTrue();
+    }
+
+    /// The monitor learns from the first probes which threads to watch.
+    private void submitSecondProbes() {
+        monitor.stallMs();
+        pool.remove().run();
+        loop.remove().run();
+        nowMs.addAndGet(300);
+        monitor.stallMs();
+    }
+
+    private void runThreadsFor(long durationMs) {
+        for (long ms = 0; ms < durationMs; ms += 500) {
+            nowMs.addAndGet(500);
+            cpuTime.incrementAndGet();
+            monitor.stallMs();
+        }
     }
 
     @Test
     void ageIncludesOldestFlush() {
         flushMs.set(2_500);
+        assertThat(monitor.stallMs()).isEqualTo(2_500);
 
-        assertThat(monitor.getAsLong()).isEqualTo(2_500);
+        assertThat(monitor.oldestWorkMs()).isEqualTo(2_500);
     }
 
     @Test
@@ -78,10 +123,10 @@ class StallMonitorTest {
                             throw new RejectedExecutionException();
                         },
                         flushMs::get,
-                        () -> TimeUnit.MILLISECONDS.toNanos(nowMs.get()));
-        closing.getAsLong();
+                        nowMs::get);
+        closing.oldestWorkMs();
         nowMs.addAndGet(5_000);
 
-        assertThat(closing.getAsLong()).isZero();
+        assertThat(closing.oldestWorkMs()).isZero();
     }
 }

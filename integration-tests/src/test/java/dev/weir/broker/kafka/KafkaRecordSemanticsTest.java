@@ -12,6 +12,7 @@ import dev.weir.kafka.KafkaApi;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
+import dev.weir.testkit.Await;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
@@ -178,6 +179,27 @@ class KafkaRecordSemanticsTest {
                 default -> assertThat(deleteRecords(topic, offset + 1)).isEqualTo(offset + 1);
             }
         }
+    }
+
+    /// The requests take many time slices, so most are still unread when the connection ends.
+    @Test
+    void storesBurstWithoutAcknowledgementsAfterTheClientHasClosed() {
+        var topic = topic(Map.of());
+        var request =
+                RecordRequestFactory.produce(0, topic, 0, batch(Compression.NONE, 1, _ -> false));
+        byte[] frame = RawKafkaClient.frame(KafkaApi.PRODUCE, 9, 0, request);
+        int count = 5_000;
+        var burst = ByteBuffer.allocate(count * frame.length);
+        while (burst.hasRemaining()) {
+            burst.put(frame);
+        }
+
+        try (var producer = new RawKafkaClient(node.node().port())) {
+            producer.sendBytes(burst.array());
+        }
+
+        Await.await("all records")
+                .untilAsserted(() -> assertThat(latestOffset(topic)).isEqualTo(count));
     }
 
     private static long latestOffset(String topic) {

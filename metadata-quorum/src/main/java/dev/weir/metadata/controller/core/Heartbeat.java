@@ -4,8 +4,8 @@ package dev.weir.metadata.controller.core;
 /// The status that a broker sends periodically to the active controller.
 ///
 /// @param metadataOffset the offset of the metadata image that the broker has applied
-/// @param oldestWorkMs the age of the oldest unfinished flush or mailbox run, measured through the
-///   worker pool, or 0 if there is none
+/// @param oldestWorkMs the longest time for which a flush has been running, or a thread with queued
+///   work has been blocked; 0 if there is none
 /// @param isClockUnreliable whether the broker's clock appears to be wrong, so that as a leader it
 ///   would reject valid timestamps or assign wrong ones
 /// @param networkStallMs how long the broker has not read from some of its connections, because a

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.limits;
+
+import dev.weir.common.ResourceOwner;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.Queue;
+import java.util.SequencedMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/// Divides the time of an event loop between client requests and the traffic between nodes, and
+/// among the owners of the requests (ADR 0042).
+///
+/// An event loop serves both clients and other nodes. If it started every request that had arrived,
+/// a burst of requests would delay replication and heartbeats by the length of the burst. Client
+/// requests therefore run in time slices:
+///
+/// 1. Once requests have used [#SLICE_NS], no further one starts until the loop has served its
+///    other connections and timers. A request that has started is not interrupted.
+/// 2. Waiting requests are queued by owner, and the owners get one slice each in turn.
+/// 3. While the node's partition events wait for longer than [#MAX_QUEUE_AGE_MS], each slice is
+///    followed by a pause, which leaves the processors to the work that was already admitted. The
+///    pause is finite, so a node with a hung disk still tells its clients where the leaders are.
+///
+/// Each event loop has one instance, which only its thread uses. The static methods use the
+/// instance of the calling thread, and limit nothing on other threads. A connection or call has at
+/// most one entry in the queues.
+public final class RequestScheduler {
+    /// The time for which client requests may use an event loop without interruption.
+    static final long SLICE_NS = 5_000_000;
+
+    /// The age of the node's queued partition events above which less client work is admitted.
+    static final long MAX_QUEUE_AGE_MS = 100;
+
+    /// The ratio of a pause to the slice before it.
+    static final int PAUSE_FACTOR = 3;
+
+    static final long MAX_PAUSE_NS = 100_000_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(RequestScheduler.class);
+    private static final ThreadLocal<@Nullable RequestScheduler> CURRENT = new ThreadLocal<>();
+
+    private final Timer timer;
+    private final LongSupplier queueAgeMs;
+    private final LongSupplier nanoTime;
+    private final SequencedMap<ResourceOwner, Queue<Runnable>> waiting = new LinkedHashMap<>();
+
+    /// The time that finished work has used of the current slice.
+    private long usedNs;
+
+    /// When the work in progress began; valid while `isTiming`.
+    private long startNs;
+
+    private boolean isTiming;
+    private boolean isResuming;
+    private boolean isSliceScheduled;
+    private @Nullable ResourceOwner lastServed;
+
+    /// Runs a task on the event loop after a delay, and after the loop has polled its connections.
+    interface Timer {
+        void schedule(Runnable task, long delayNs);
+    }
+
+    RequestScheduler(Timer timer, LongSupplier queueAgeMs, LongSupplier nanoTime) {
+        this.timer = timer;
+        this.queueAgeMs = queueAgeMs;
+        this.nanoTime = nanoTime;
+    }
+
+    /// Gives an event loop its scheduler. Call it before the loop serves a client.
+    ///
+    /// @param queueAgeMs how long the node's queued partition events have been waiting; must be
+    ///   thread-safe and must not block
+    public static void install(ScheduledExecutorService loop, LongSupplier queueAgeMs) {
+        // A task that is submitted with execute() could run before the loop polls its connections.
+        Timer timer =
+                (task, delayNs) -> {
+                    try {
+                        var _ = loop.schedule(task, delayNs, TimeUnit.NANOSECONDS);
+                    } catch (RejectedExecutionException e) {
+                        LOG.debug("Not resuming requests because the node is shutting down", e);
+                    }
+                };
+        loop.execute(() -> CURRENT.set(new RequestScheduler(timer, queueAgeMs, System::nanoTime)));
+    }
+
+    /// Returns whether a client's request may be read on this thread now.
+    ///
+    /// @param owner called only if the request must wait
+    /// @param resume if the request must wait, run once on this thread when it is its turn
+    public static boolean tryAdmit(Supplier<ResourceOwner> owner, Runnable resume) {
+        var current = CURRENT.get();
+        return current == null || current.admitOrQueue(owner, resume);
+    }
+
+    /// Runs work for a client on this thread, and counts its time towards the current slice. Nested
+    /// work is counted once.
+    public static void runTimed(Runnable work) {
+        var current = CURRENT.get();
+        if (current == null) {
+            work.run();
+        } else {
+            current.time(work);
+        }
+    }
+
+    boolean admitOrQueue(Supplier<ResourceOwner> owner, Runnable resume) {
+        if (hasTime() && (isResuming || waiting.isEmpty())) {
+            return true;
+        }
+        waiting.computeIfAbsent(owner.get(), _ -> new ArrayDeque<>()).add(resume);
+        return false;
+    }
+
+    void time(Runnable work) {
+        if (isTiming) {
+            work.run();
+            return;
+        }
+        isTiming = true;
+        startNs = nanoTime.getAsLong();
+        try {
+            work.run();
+        } finally {
+            isTiming = false;
+            usedNs += nanoTime.getAsLong() - startNs;
+            if (!isSliceScheduled && (usedNs >= SLICE_NS || !waiting.isEmpty())) {
+                isSliceScheduled = true;
+                timer.schedule(this::startSlice, pauseNs());
+            }
+        }
+    }
+
+    private boolean hasTime() {
+        return usedNs + (isTiming ? nanoTime.getAsLong() - startNs : 0) < SLICE_NS;
+    }
+
+    private long pauseNs() {
+        return queueAgeMs.getAsLong() > MAX_QUEUE_AGE_MS
+                ? Math.min(MAX_PAUSE_NS, PAUSE_FACTOR * usedNs)
+                : 0;
+    }
+
+    private void startSlice() {
+        isSliceScheduled = false;
+        usedNs = 0;
+        // The owner moves only now, so that it is behind those that have arrived since its slice.
+        var served = lastServed == null ? null : waiting.get(lastServed);
+        if (served != null) {
+            waiting.putLast(lastServed, served);
+        }
+        lastServed = null;
+        isResuming = true;
+        try {
+            time(this::resumeWaiting);
+        } finally {
+            isResuming = false;
+        }
+    }
+
+    private void resumeWaiting() {
+        while (!waiting.isEmpty()) {
+            var first = waiting.firstEntry();
+            lastServed = first.getKey();
+            var resume = first.getValue().remove();
+            if (first.getValue().isEmpty()) {
+                waiting.remove(first.getKey());
+            }
+            resume.run();
+            if (!hasTime()) {
+                return;
+            }
+        }
+    }
+}
