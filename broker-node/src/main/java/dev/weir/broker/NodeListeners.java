@@ -149,7 +149,8 @@ record NodeListeners(
         return (address, handler) -> {
             var acceptor =
                     new TlsAcceptor(settings, config, listener, HttpListener.MAX_CONNECTIONS, true);
-            return new HttpListener(address, handler, authentication, acceptor.refusals(), acceptor);
+            return new HttpListener(
+                    address, handler, authentication, acceptor.refusals(), acceptor);
         };
     }
 

@@ -75,7 +75,11 @@ class MemoryLimitsTest {
                         node.clients().requests(),
                         node.nodes().produce(),
                         node.nodes().requests());
-        var offHeap = List.of(node.received().windows(), node.received().messages(), node.received().buffers());
+        var offHeap =
+                List.of(
+                        node.received().windows(),
+                        node.received().messages(),
+                        node.received().buffers());
         var tenant = ResourceOwner.user("tenant");
 
         for (var budget : Stream.concat(onHeap.stream(), offHeap.stream()).toList()) {

@@ -252,7 +252,8 @@ final class BystanderWorkload implements AutoCloseable {
     }
 
     private void commitWithWeir() {
-        var record = ProducerRecord.of(TRANSACTION_TOPIC, null, SMALL).withPartition(nextPartition());
+        var record =
+                ProducerRecord.of(TRANSACTION_TOPIC, null, SMALL).withPartition(nextPartition());
         long startNs = System.nanoTime();
         try (var client = cluster.connectWithPassword(USER);
                 var transactions = client.transactions(newName())) {

@@ -594,7 +594,9 @@ class HostileClientsIT {
     }
 
     private List<ResourceUsage> usage(String resource) {
-        return cluster.usage().stream().filter(each -> each.getResource().equals(resource)).toList();
+        return cluster.usage().stream()
+                .filter(each -> each.getResource().equals(resource))
+                .toList();
     }
 
     /// Starts loads, and waits until the nodes have refused or delayed each of them.

@@ -163,7 +163,10 @@ final class RawClient implements AutoCloseable {
 
     /// Sends requests on the shared channel, and reads no more than `responseCount` responses.
     <Q, A> Call<A> call(
-            MethodDescriptor<Q, A> method, CallOptions options, List<Q> requests, int responseCount) {
+            MethodDescriptor<Q, A> method,
+            CallOptions options,
+            List<Q> requests,
+            int responseCount) {
         var responses = new CompletableFuture<List<A>>();
         var call = channel().newCall(method, options);
         call.start(

@@ -175,8 +175,8 @@ final class SecureProcessCluster implements AutoCloseable {
                 .toList();
     }
 
-    /// Returns whether a user is the largest owner of a resource on every node, with at least
-    /// half of its limit.
+    /// Returns whether a user is the largest owner of a resource on every node, with at least half
+    /// of its limit.
     boolean holdsMostOf(String user, String resource) {
         return usage().stream()
                         .filter(each -> each.getResource().equals(resource))

@@ -274,7 +274,8 @@ final class StateLoads {
         for (long id : producerIds) {
             var batch = sequenced(id, 0, 0, "x");
             for (int partition : partitions) {
-                var request = TestApiClient.request(requests.size() + 1L, topic(topic.name()), batch);
+                var request =
+                        TestApiClient.request(requests.size() + 1L, topic(topic.name()), batch);
                 requests.add(request.toBuilder().setPartition(partition).build());
             }
         }
@@ -344,7 +345,9 @@ final class StateLoads {
                                                             i,
                                                             partitions.get(i % partitions.size())))
                                     .toList();
-                    var call = worker.client().call(FetchServiceGrpc.getFetchMethod(), requests, count);
+                    var call =
+                            worker.client()
+                                    .call(FetchServiceGrpc.getFetchMethod(), requests, count);
                     var errors = call.await().stream().filter(FetchResponse::hasError).toList();
                     if (errors.size() == count) {
                         call.close();

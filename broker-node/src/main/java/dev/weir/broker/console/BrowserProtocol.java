@@ -52,7 +52,7 @@ public final class BrowserProtocol implements ProtocolDetector.AlternateProtocol
     private final HttpHandler console;
     private final Function<Channel, @Nullable SSLSession> sessions;
     private final ConnectionRefusals refusals;
-    
+
     @GuardedBy("this")
     private final FairShare browsers = new FairShare(MAX_BROWSERS);
 

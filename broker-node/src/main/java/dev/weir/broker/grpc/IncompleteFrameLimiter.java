@@ -38,7 +38,10 @@ final class IncompleteFrameLimiter extends ChannelInboundHandlerAdapter {
         if (principal != null) {
             var caller =
                     RequestContext.ofConnection(
-                            principal, "grpc", channel.remoteAddress(), RequestContext.Source.CLIENT);
+                            principal,
+                            "grpc",
+                            channel.remoteAddress(),
+                            RequestContext.Source.CLIENT);
             share = budget.forOwner(caller.owner());
         }
         return share;
@@ -55,7 +58,8 @@ final class IncompleteFrameLimiter extends ChannelInboundHandlerAdapter {
         ctx.fireChannelReadComplete();
         int bytes = frames.incompleteBytes();
         boolean isCharged =
-                bytes > 0 && bytes > PartialRequestLimiter.reservedBytes(channel, frames.streamId());
+                bytes > 0
+                        && bytes > PartialRequestLimiter.reservedBytes(channel, frames.streamId());
         // The start of the frame retains the whole buffer into which it was read.
         if (!buffers.update(isCharged ? (long) bytes + buffers.lastBufferBytes() : 0)) {
             // Bypasses the pipeline, because the HTTP/2 handler's close waits for open streams.

@@ -37,8 +37,8 @@ final class RequestMemoryTracker {
         frameBytes.addAndGet(bytes);
     }
 
-    /// Charges the frame to another budget from now on, if it fits there with some space to
-    /// spare for the owner's connections. Must be called before any other thread uses this tracker.
+    /// Charges the frame to another budget from now on, if it fits there with some space to spare
+    /// for the owner's connections. Must be called before any other thread uses this tracker.
     boolean tryMoveTo(MemoryBudget other) {
         long bytes = frameBytes.get();
         if (!other.hasSpace(bytes + other.limitBytes() / SPARE_DIVISOR)

@@ -51,12 +51,18 @@ public final class AuditTopic {
     /// Only a super user may change these.
     private static final Map<String, String> CONFIGS =
             Map.of(
-                    ConfigKeys.CLEANUP_POLICY.name(), "delete",
-                    MIN_INSYNC_REPLICAS, MAJORITY,
-                    ConfigKeys.RETENTION_MS.name(), Long.toString(Duration.ofDays(30).toMillis()),
-                    ConfigKeys.RETENTION_BYTES.name(), Long.toString(256L << 20),
-                    ConfigKeys.SEGMENT_BYTES.name(), Long.toString(16L << 20),
-                    ConfigKeys.MAX_MESSAGE_BYTES.name(), Long.toString(1L << 20));
+                    ConfigKeys.CLEANUP_POLICY.name(),
+                    "delete",
+                    MIN_INSYNC_REPLICAS,
+                    MAJORITY,
+                    ConfigKeys.RETENTION_MS.name(),
+                    Long.toString(Duration.ofDays(30).toMillis()),
+                    ConfigKeys.RETENTION_BYTES.name(),
+                    Long.toString(256L << 20),
+                    ConfigKeys.SEGMENT_BYTES.name(),
+                    Long.toString(16L << 20),
+                    ConfigKeys.MAX_MESSAGE_BYTES.name(),
+                    Long.toString(1L << 20));
 
     private final RequestContext self;
     private final CommandSubmitter submitter;

@@ -102,8 +102,8 @@ public final class ProduceSession implements AutoCloseable {
 
     /// Appends a batch asynchronously.
     ///
-    /// @param batch a writable buffer, from index 0 to its limit; the base offset, the leader
-    ///   epoch and the owner tag of the producer id are written in place
+    /// @param batch a writable buffer, from index 0 to its limit; the base offset, the leader epoch
+    ///   and the owner tag of the producer id are written in place
     /// @param listener receives the outcome, including every failure
     public void append(
             ResolvedTopic topic,

@@ -36,7 +36,8 @@ public final class CertificateUserMapper {
     /// the name is reserved.
     public Optional<Principal> principalOf(X509Certificate certificate) {
         var identity = CertificateIdentity.of(certificate);
-        if (rules == null || (identity.isPresent() && !(identity.get() instanceof Principal.User))) {
+        if (rules == null
+                || (identity.isPresent() && !(identity.get() instanceof Principal.User))) {
             return identity;
         }
         return map(rules, certificate.getSubjectX500Principal())

@@ -41,8 +41,8 @@ public final class FairShareLimiter<C> {
         return add(address, connection, false);
     }
 
-    /// Like [#add], but a new connection always replaces another one at either limit, so that
-    /// other clients behind the same proxy can still connect.
+    /// Like [#add], but a new connection always replaces another one at either limit, so that other
+    /// clients behind the same proxy can still connect.
     ///
     /// It replaces the connection of median age instead of the oldest. Otherwise none would stay
     /// long enough to log in while many clients reconnect at once.

@@ -268,7 +268,11 @@ public final class LocalTransactionService {
     public CompletableFuture<TransactionDetails> describe(String id, RequestContext caller) {
         return authorize(id, Operation.DESCRIBE, caller)
                 .thenCompose(
-                        _ -> submit(id, caller, callId -> new TransactionEvent.Describe(callId, id)))
+                        _ ->
+                                submit(
+                                        id,
+                                        caller,
+                                        callId -> new TransactionEvent.Describe(callId, id)))
                 .thenApply(
                         result ->
                                 details(

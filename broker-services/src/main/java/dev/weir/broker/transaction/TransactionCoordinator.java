@@ -98,7 +98,7 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
     private final TransactionSettings settings;
     private final Consumer<List<TransactionMessage.ToParticipant>> sender;
     private final TransactionMonitor monitor;
-    
+
     /// The open calls of each shard. Each element is guarded by itself.
     private final List<FairShare> openCalls =
             Stream.generate(() -> new FairShare(MAX_CALLS_PER_SHARD))

@@ -50,7 +50,8 @@ class CoordinatorRouterTest {
                                 });
         var timers = stub(LeaderRouter.Scheduler.class, (_, _, _) -> 0L);
         var leaders = new LeaderRouter(1, _ -> new Leadership.Deleted(), timers);
-        var router = new CoordinatorRouter(new CoordinatorTopic("__t", 1, Map.of()), metadata, leaders);
+        var router =
+                new CoordinatorRouter(new CoordinatorTopic("__t", 1, Map.of()), metadata, leaders);
 
         var targets = router.targetsOfExisting(key -> ApiError.of(ErrorReason.UNKNOWN_GROUP, key));
 

@@ -27,7 +27,10 @@ class NodeCoordinatorEnvironmentTest {
 
     private final NodeCoordinatorEnvironment environment =
             new NodeCoordinatorEnvironment(
-                    "test", unused(MetadataSource.class), unused(PartitionRegistry.class), () -> true);
+                    "test",
+                    unused(MetadataSource.class),
+                    unused(PartitionRegistry.class),
+                    () -> true);
     private final CompletableFuture<Void> resumed = new CompletableFuture<>();
     private final BlockingQueue<String> ran = new LinkedBlockingQueue<>();
 

@@ -19,7 +19,8 @@ class ArrivalMonitorTest {
         "64, true, 2500",
         "1000, true, 60000"
     })
-    void requestIsTooSlowSoonerWhileOthersWait(long bytesPerMs, boolean isAwaited, long expectedMs) {
+    void requestIsTooSlowSoonerWhileOthersWait(
+            long bytesPerMs, boolean isAwaited, long expectedMs) {
         var monitor = new ArrivalMonitor(30_000_000, 64);
         long bytes = 20_000_000;
         long elapsedMs = 0;

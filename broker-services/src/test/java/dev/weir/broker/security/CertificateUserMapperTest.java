@@ -46,7 +46,7 @@ class CertificateUserMapperTest {
         assertThat(WHOLE_NAME.principalOf(read(AUTHORITY.superUser(directory))))
                 .contains(new Principal.SuperUser("admin"));
         assertThat(BY_UNIT.principalOf(certificate("CN=anonymous"))).isEmpty();
-        }
+    }
 
     @Test
     void existingCertificateWithTheNameOfANodeIsAnOrdinaryUser() {

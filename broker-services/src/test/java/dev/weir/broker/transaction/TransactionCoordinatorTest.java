@@ -56,7 +56,11 @@ class TransactionCoordinatorTest {
                                 new TransactionMonitor(metrics, problems))) {
             coordinator.onSnapshot(ClusterImage.EMPTY);
 
-            assertThat(coordinator.submit(0, SYSTEM, callId -> new TransactionEvent.Describe(callId, "id")))
+            assertThat(
+                            coordinator.submit(
+                                    0,
+                                    SYSTEM,
+                                    callId -> new TransactionEvent.Describe(callId, "id")))
                     .isCompletedWithValue(Optional.empty());
             assertThat(coordinator.readAll(SYSTEM, TransactionShard::snapshots))
                     .isCompletedWithValue(Optional.of(List.of()));
@@ -111,7 +115,9 @@ class TransactionCoordinatorTest {
 
             resumed.complete(null);
             waiting.forEach(CompletableFuture::join);
-            assertThat(coordinator.submit(0, SYSTEM, request).join()).as("not the coordinator").isEmpty();
+            assertThat(coordinator.submit(0, SYSTEM, request).join())
+                    .as("not the coordinator")
+                    .isEmpty();
         } finally {
             resumed.complete(null);
         }

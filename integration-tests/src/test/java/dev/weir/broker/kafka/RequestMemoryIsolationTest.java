@@ -136,7 +136,8 @@ class RequestMemoryIsolationTest {
         int sizeBytes = 30 << 20;
         var stalled = connect("127.0.0.2");
         stalled.sendBytes(requestStart(KafkaApi.PRODUCE, sizeBytes, sizeBytes - 1));
-        await("the stalled request").until(() -> usage("produce-requests").usedBytes() >= sizeBytes);
+        await("the stalled request")
+                .until(() -> usage("produce-requests").usedBytes() >= sizeBytes);
         var request = RecordRequestFactory.produce(1, "unknown", 0, ByteBuffer.allocate(sizeBytes));
 
         var other = connect("127.0.0.1");

@@ -6,9 +6,9 @@ import static dev.weir.log.producer.ProducerStates.RETRY_WINDOW_MS;
 import java.nio.ByteBuffer;
 import java.util.TreeMap;
 
-/// Remembers which producers of a partition were dropped within their
-/// [retry window][ProducerStates#RETRY_WINDOW_MS], as one range of ids for each owner tag. A leader
-/// cannot tell whether a batch of such a producer is a retry.
+/// Remembers which producers of a partition were dropped within their [retry
+/// window][ProducerStates#RETRY_WINDOW_MS], as one range of ids for each owner tag. A leader cannot
+/// tell whether a batch of such a producer is a retry.
 ///
 /// New ids are higher than earlier ones, so new producers are normally outside the range.
 ///

@@ -26,9 +26,9 @@ import java.util.stream.Stream;
 ///
 /// - A leader admits a new producer if the [FairShare] of its owner allows it. Otherwise the client
 ///   must retry. An owner's new producers thus do not displace one that may still retry a batch.
-/// - Shortly before the largest owner reaches its share, its producers are evicted if their
-///   [retry window][ProducerStates#RETRY_WINDOW_MS] has ended. So are those of an owner that was
-///   refused, and the expired ones of all owners.
+/// - Shortly before the largest owner reaches its share, its producers are evicted if their [retry
+///   window][ProducerStates#RETRY_WINDOW_MS] has ended. So are those of an owner that was refused,
+///   and the expired ones of all owners.
 /// - Followers and recovery cannot reject a batch. Above fifteen sixteenths of the limit, the
 ///   largest owner's oldest producers are [dropped][DroppedProducers] even within their window. The
 ///   last sixteenth stays free, so that smaller owners are always admitted.

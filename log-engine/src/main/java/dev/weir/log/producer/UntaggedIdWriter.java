@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.producer;
 
-/// Identifies the client that starts most of the producers whose ids have no
-/// [owner tag][ProducerOwner], if it starts very many.
+/// Identifies the client that starts most of the producers whose ids have no [owner
+/// tag][ProducerOwner], if it starts very many.
 ///
 /// Followers and recovery cannot tell who wrote with such an id. Nodes no longer assign them, so a
 /// client that keeps presenting new ones makes them up, and is the likely owner of the others.

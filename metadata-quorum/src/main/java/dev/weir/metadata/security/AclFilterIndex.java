@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/// Finds the filters of a request that match an ACL, without comparing the ACL with each of them.
-/// A search takes logarithmic time, plus the number of distinct filters that it returns.
+/// Finds the filters of a request that match an ACL, without comparing the ACL with each of them. A
+/// search takes logarithmic time, plus the number of distinct filters that it returns.
 ///
 /// The index is a tree with one level for each component of an ACL other than its resource pattern.
 /// A search follows at most two branches on each level: the ACL's value, and "any". Immutable.
@@ -110,7 +110,8 @@ public final class AclFilterIndex {
         var candidates =
                 List.of(
                         node.byName.getOrDefault(ANY, List.of()),
-                        node.byName.getOrDefault(branch(Optional.of(acl.resourceName())), List.of()));
+                        node.byName.getOrDefault(
+                                branch(Optional.of(acl.resourceName())), List.of()));
         for (var entries : candidates) {
             for (var entry : entries) {
                 if (entry.filter().matches(acl) && isDone.test(entry)) {
@@ -122,7 +123,8 @@ public final class AclFilterIndex {
         boolean isWildcard =
                 acl.patternType() == AclPatternType.LITERAL
                         && acl.resourceName().equals(Acl.WILDCARD);
-        for (var entry : node.byCoveredName.tailMap(isWildcard ? "" : acl.resourceName()).values()) {
+        for (var entry :
+                node.byCoveredName.tailMap(isWildcard ? "" : acl.resourceName()).values()) {
             if (!entry.filter().matches(acl)) {
                 return false;
             } else if (isDone.test(entry)) {

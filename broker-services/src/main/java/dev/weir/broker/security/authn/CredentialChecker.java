@@ -102,7 +102,8 @@ final class CredentialChecker implements AutoCloseable {
     }
 
     SaslExchange scram(ClientInfo client, Mechanism mechanism) {
-        return new ScramExchange(mechanism, passwords, (user, check) -> submit(client, user, check));
+        return new ScramExchange(
+                mechanism, passwords, (user, check) -> submit(client, user, check));
     }
 
     private CompletableFuture<LoginResult> submit(

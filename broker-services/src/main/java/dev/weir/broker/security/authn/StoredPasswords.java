@@ -113,7 +113,7 @@ final class StoredPasswords {
 
     private @Nullable ScramCredential find(String user, Mechanism mechanism) {
         return user.equalsIgnoreCase(Principal.ANONYMOUS.name())
-                        ? null
+                ? null
                 : source.find(user, mechanism);
     }
 

@@ -95,7 +95,9 @@ class ReplicaShareValidatorTest {
 
     private Optional<CommandRejection> reassign(
             Kind author, String topic, int partition, List<Integer> target) {
-        var id = new TopicIdPartition(image.topics().topic(topic).orElseThrow().topicId(), partition);
+        var id =
+                new TopicIdPartition(
+                        image.topics().topic(topic).orElseThrow().topicId(), partition);
         return decide(
                 new ControllerCommand.Attributed(
                         new ControllerCommand.AlterReassignments(

@@ -123,7 +123,8 @@ class SecurityDeciderTest {
 
         var verifier = created.set().firstEntry().getValue();
         image =
-                image.with(List.of(new SecurityRecord.CredentialSet("node-1", algorithm, verifier)));
+                image.with(
+                        List.of(new SecurityRecord.CredentialSet("node-1", algorithm, verifier)));
 
         assertThat(outcome(altered)).isEmpty();
         assertThat(outcome(UserChange.deletion("node-1"))).isEmpty();
