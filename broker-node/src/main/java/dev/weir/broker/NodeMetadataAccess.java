@@ -170,12 +170,11 @@ final class NodeMetadataAccess implements AutoCloseable {
     /// While this node cannot receive heartbeats, its controller does not fence brokers for missing
     /// them.
     ///
-    /// @param stallMs how long the node's oldest pending work has been waiting; called from one
-    ///   thread
-    /// @param networkStallMs how long the threads that receive heartbeats have been stalled; called
-    ///   from another thread
-    void monitorStalls(LongSupplier stallMs, LongSupplier networkStallMs) {
-        roles.configureMembers(quorum -> quorum.setStallSuppliers(stallMs, networkStallMs));
+    /// @param stallMs the node's longest stall time; called from one thread
+    /// @param eventLoopAgeMs how long an event loop has not served its connections, whether it is
+    ///   busy or blocked; called from another thread
+    void monitorStalls(LongSupplier stallMs, LongSupplier eventLoopAgeMs) {
+        roles.configureMembers(quorum -> quorum.setStallSuppliers(stallMs, eventLoopAgeMs));
     }
 
     /// Sets how this node's controller, whenever it has one, identifies the process at an endpoint.

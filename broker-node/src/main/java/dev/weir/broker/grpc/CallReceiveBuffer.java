@@ -31,7 +31,8 @@ import java.util.function.Consumer;
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class CallReceiveBuffer {
 
-    /// It is low, because hundreds of calls may share a slow connection.
+    /// The minimum arrival rate of a message. It is low because hundreds of calls may share a slow
+    /// connection.
     private static final long MIN_BYTES_PER_MS = 1;
 
     private final Channel channel;
@@ -47,6 +48,9 @@ final class CallReceiveBuffer {
 
     /// Whether the handler has asked for the next message, and its prefix has arrived.
     private boolean isReading;
+
+    /// The bytes of the parsed messages that wait for their turn.
+    private long waitingBytes;
 
     private @Nullable Message message;
     private @Nullable Consumer<ApiError> onRejected;
@@ -159,6 +163,24 @@ final class CallReceiveBuffer {
         }
     }
 
+    /// Keeps charging a parsed message that the handler does not get yet.
+    ///
+    /// @return false if it does not fit
+    boolean tryKeep(long messageBytes) {
+        waitingBytes += messageBytes;
+        boolean fits = chargeRest();
+        waitingBytes -= fits ? 0 : messageBytes;
+        return fits;
+    }
+
+    /// Ends the charges of [#tryKeep].
+    void releaseKept() {
+        waitingBytes = 0;
+        if (charges != null) {
+            charges.rest().shrinkTo(restBytes());
+        }
+    }
+
     void onEnded() {
         if (isEnded) {
             return;
@@ -176,7 +198,7 @@ final class CallReceiveBuffer {
 
     private long restBytes() {
         long messageBytes = message == null ? 0 : message.chargedBytes;
-        return Math.max(0, bufferedBytes() - messageBytes - reservedBytes());
+        return Math.max(0, bufferedBytes() + waitingBytes - messageBytes - reservedBytes());
     }
 
     private boolean chargeRest() {

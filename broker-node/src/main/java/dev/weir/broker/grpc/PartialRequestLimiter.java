@@ -72,6 +72,12 @@ final class PartialRequestLimiter extends ServerStreamTracer.Factory {
         }
     }
 
+    /// Returns the buffer of the current call, or null on a server without this factory.
+    static @Nullable CallReceiveBuffer currentBuffer() {
+        var tracer = TRACER.get();
+        return tracer == null ? null : tracer.buffer;
+    }
+
     /// Returns the bytes that are reserved for the window of a stream. Event loop only.
     static int reservedBytes(Channel channel, int streamId) {
         var listener = channel.attr(LISTENER).get();

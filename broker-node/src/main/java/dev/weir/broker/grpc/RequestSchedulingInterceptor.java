@@ -1,40 +1,139 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
+import com.google.protobuf.MessageLite;
+
+import dev.weir.broker.limits.OverloadErrors;
 import dev.weir.broker.limits.RequestScheduler;
 import dev.weir.broker.security.RequestContext;
 
+import io.grpc.Context;
 import io.grpc.ForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
 
 /// Subjects the calls of the public API to the [RequestScheduler], also if another node has
-/// forwarded them. A request message stays unparsed in the transport until it is its turn.
+/// forwarded them. While the event loop is busy, a handler's request for the next message is
+/// delayed, so that the message stays in the transport.
 ///
 /// Thread-safe.
 public final class RequestSchedulingInterceptor implements ServerInterceptor {
+    private static final Logger LOG = LoggerFactory.getLogger(RequestSchedulingInterceptor.class);
+
+    /// The charge for an open call covers a waiting message of this size.
+    private static final int MAX_UNCHARGED_BYTES = 1 << 10;
+
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         if (!CallerInterceptor.isPublicApi(call.getMethodDescriptor())) {
             return next.startCall(call, headers);
         }
-        var scheduled = new ScheduledCall<>(call, CallerInterceptor.caller());
-        return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
-                next.startCall(scheduled, headers)) {
-            @Override
-            public void onMessage(Q message) {
-                RequestScheduler.runTimed(() -> super.onMessage(message));
-            }
+        var caller = CallerInterceptor.caller();
+        var handler = next.startCall(new ScheduledCall<>(call, caller), headers);
+        return new ScheduledListener<>(handler, call, caller);
+    }
 
-            @Override
-            public void onHalfClose() {
-                RequestScheduler.runTimed(super::onHalfClose);
+    /// Delays a message that the handler had asked for before the event loop became busy. Event
+    /// loop only.
+    private static final class ScheduledListener<Q>
+            extends ForwardingServerCallListener.SimpleForwardingServerCallListener<Q> {
+        private final ServerCall<Q, ?> call;
+        private final RequestContext caller;
+        private final @Nullable CallReceiveBuffer buffer = PartialRequestLimiter.currentBuffer();
+        private final Queue<Runnable> delayed = new ArrayDeque<>(0);
+        private boolean isEnded;
+
+        ScheduledListener(
+                ServerCall.Listener<Q> handler, ServerCall<Q, ?> call, RequestContext caller) {
+            super(handler);
+            this.call = call;
+            this.caller = caller;
+        }
+
+        @Override
+        public void onMessage(Q message) {
+            Runnable delivery = () -> super.onMessage(message);
+            if (isEnded) {
+                return;
             }
-        };
+            if (delayed.isEmpty() && RequestScheduler.tryAdmit(caller::owner, this::deliver)) {
+                RequestScheduler.runTimed(delivery);
+                return;
+            }
+            delayed.add(Context.current().wrap(delivery));
+            int sizeBytes = message instanceof MessageLite parsed ? parsed.getSerializedSize() : 0;
+            if (buffer == null || sizeBytes <= MAX_UNCHARGED_BYTES || buffer.tryKeep(sizeBytes)) {
+                return;
+            }
+            // A message that exceeds the window has already waited for memory, so there are few.
+            if (sizeBytes > ReceiveWindow.INITIAL_BYTES) {
+                RequestScheduler.runTimed(this::deliver);
+            } else {
+                onCancel();
+                var _ = CallerInterceptor.reject(call, OverloadErrors.ofCalls());
+            }
+        }
+
+        @Override
+        public void onHalfClose() {
+            Runnable delivery = super::onHalfClose;
+            if (!delayed.isEmpty()) {
+                delayed.add(Context.current().wrap(delivery));
+            } else if (!isEnded) {
+                RequestScheduler.runTimed(delivery);
+            }
+        }
+
+        /// An event stays in the queue while it runs, so that those which it causes follow it.
+        private void deliver() {
+            try {
+                for (var event = delayed.peek(); event != null; event = delayed.peek()) {
+                    event.run();
+                    delayed.poll();
+                }
+            } catch (RuntimeException e) {
+                LOG.error("Failed to process a gRPC request", e);
+                onCancel();
+                call.close(Status.UNKNOWN.withCause(e), new Metadata());
+            }
+            if (buffer != null) {
+                buffer.releaseKept();
+            }
+        }
+
+        /// Returns false if the handler has already been told of the end.
+        private boolean end() {
+            boolean wasOpen = !isEnded;
+            isEnded = true;
+            delayed.clear();
+            return wasOpen;
+        }
+
+        @Override
+        public void onCancel() {
+            if (end()) {
+                super.onCancel();
+            }
+        }
+
+        @Override
+        public void onComplete() {
+            if (end()) {
+                super.onComplete();
+            }
+        }
     }
 
     private static final class ScheduledCall<Q, A>

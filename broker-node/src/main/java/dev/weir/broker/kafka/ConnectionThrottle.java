@@ -163,16 +163,17 @@ final class ConnectionThrottle {
             ProduceRequestData request,
             InFlightRequest call,
             KafkaApiHandler<ProduceRequestData> next) {
+        // A producer that expects a response sends the request again. A gateway asks for responses
+        // even if its client does not.
+        if (isDraining && request.acks() != 0 && !host.context().isInternal()) {
+            call.completeWithoutResponse();
+            return;
+        }
         if (quotas.isActive()) {
             // A first request is read before its client is known, so it has not waited.
             boolean isNewClient = produce.setClient(call.caller(), call.clientId());
             if ((isNewClient || isDraining) && produce.isAtDebtLimit()) {
                 call.disconnect("the client has exceeded its quota by too much");
-                return;
-            }
-            // A producer that expects a response sends the request again.
-            if (isDraining && request.acks() != 0) {
-                call.completeWithoutResponse();
                 return;
             }
             produce.charge(call.sizeBytes());

@@ -171,9 +171,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         if (!isOpen) {
             return;
         }
-        if (throttle.isReadPaused()) {
-            drainThrottledRequests();
-        }
+        drainRequests();
         throttle.close();
         isOpen = false;
         isStopping = true;
@@ -182,33 +180,44 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
 
         discardInbound();
         frames.close();
-        if (next != null) {
-            next.discard();
-            next = null;
-        }
+        discardNext();
         responses.discardAll();
         attributes.closeAll();
         Set.copyOf(inFlight).forEach(InFlightRequest::notifyDisconnected);
         inFlight.clear();
     }
 
-    /// Starts the Produce requests that were received and not read because of the client's quota.
-    private void drainThrottledRequests() {
+    /// Starts the Produce requests that were received and not read, as far as they need not wait.
+    private void drainRequests() {
+        if (isProcessing) {
+            return;
+        }
         isProcessing = true;
         throttle.startDraining();
+        drainNext();
         for (var bytes : inbound) {
-            while (bytes.isReadable() && !frames.isWaiting() && !isStopping && next == null) {
+            while (bytes.isReadable() && !frames.isWaiting() && !isStopping) {
                 var frame = frames.read(bytes);
                 if (frame != null) {
                     onFrame(frame);
-                }
-                if (next != null && next.isPipelined()) {
-                    start(next);
-                } else if (next != null) {
-                    next.discard();
-                    next = null;
+                    drainNext();
                 }
             }
+        }
+    }
+
+    private void drainNext() {
+        if (next != null && next.isPipelined() && !isStopping) {
+            start(next);
+        } else {
+            discardNext();
+        }
+    }
+
+    private void discardNext() {
+        if (next != null) {
+            next.discard();
+            next = null;
         }
     }
 
@@ -235,6 +244,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
             hasInputEnded = true;
+            throttle.startDraining();
             processInbound();
         } else {
             ctx.fireUserEventTriggered(event);
@@ -265,12 +275,12 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     }
 
     /// Returns whether the connection stays open for unread requests although the client has closed
-    /// it. A producer with `acks=0` regards them as delivered. The connection does not wait for a
-    /// quota or for a request that may take long, such as a fetch.
+    /// it. A producer with `acks=0` regards them as delivered. All other requests are skipped,
+    /// because their client sends them again. The connection does not wait for a request that may
+    /// take long.
     private boolean canFinishReading() {
         return (next != null || !inbound.isEmpty())
                 && !isStopping
-                && !throttle.isReadPaused()
                 && handlerContext().channel().isWritable()
                 && inFlight.stream().allMatch(InFlightRequest::isPipelined);
     }
@@ -283,7 +293,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
                             || next != null
                             || isFull()
                             || (login != null && login.isBusy())
-                            || mustWaitForTurn();
+                            || (isAtNewRequest() && mustWaitForTurn());
             if (isReadPaused) {
                 break;
             }
@@ -302,10 +312,15 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         }
     }
 
-    /// Returns whether received bytes must wait for the [RequestScheduler], and queues them if so.
-    private boolean mustWaitForTurn() {
+    /// The rest of a request that has started to arrive needs no turn, because it has its memory.
+    private boolean isAtNewRequest() {
         var bytes = inbound.peek();
-        if (!isWaitingForTurn && bytes != null && bytes.isReadable()) {
+        return bytes != null && bytes.isReadable() && !frames.isReceiving();
+    }
+
+    /// Returns whether the connection must wait for the [RequestScheduler], and queues it if so.
+    private boolean mustWaitForTurn() {
+        if (!isWaitingForTurn) {
             isWaitingForTurn = !RequestScheduler.tryAdmit(this::owner, this::onTurn);
         }
         return isWaitingForTurn;
@@ -394,6 +409,9 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     }
 
     private void startNext() {
+        if (hasInputEnded && next != null && !next.isPipelined()) {
+            discardNext();
+        }
         var call = next;
         // Start nothing while the client is not reading, so that at most one response is buffered
         // for it.
@@ -403,7 +421,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         boolean isAlone = responses.size() == 0;
         boolean canPipeline =
                 call.isPipelined() && inFlight.stream().allMatch(InFlightRequest::isPipelined);
-        if (isAlone || canPipeline) {
+        if ((isAlone || canPipeline) && !mustWaitForTurn()) {
             start(call);
         }
     }

@@ -127,7 +127,7 @@ final class BrokerHeartbeatSender implements BrokerSession {
         lastHeartbeat =
                 BrokerHeartbeat.newBuilder()
                         .setMetadataOffset(heartbeat.metadataOffset())
-                        .setOldestWorkMs(heartbeat.oldestWorkMs())
+                        .setOldestWorkMs(heartbeat.stallMs())
                         .setClockUnreliable(heartbeat.isClockUnreliable())
                         .setGcPressure(
                                 switch (heartbeat.gcPressure()) {

@@ -255,7 +255,7 @@ public final class GroupOffsetService {
         }
         var epochs = new HashMap<String, Long>();
         for (var member : group.members()) {
-            epochs.put(member.state().memberId(), (long) member.state().epoch());
+            epochs.put(member.state().memberId(), member.state().epoch());
         }
         return (memberId, epoch) -> {
             var current = epochs.get(memberId);

@@ -15,9 +15,9 @@ import java.util.function.LongUnaryOperator;
 ///
 /// - The **age** of a queue is how long a probe task has been waiting in it. Health and metrics
 ///   report it, and the node admits less client work while it is high.
-/// - The **stall time** is the part of the age in which the queue's thread has not run at all, as
-///   on a hung disk. Heartbeats carry it, and the controller moves leaders away from a stalled
-///   node. Moving them away from a busy node would move the load too, and add to it.
+/// - The **stall time** is the part of the age in which the queue's thread has hardly run, as on a
+///   hung disk. Heartbeats carry it, and the controller moves leaders away from a stalled node.
+///   Moving them away from a busy node would move the load too, and add to it.
 ///
 /// A thread that runs and never gets to the probe may be in an endless loop. The stall time is
 /// therefore at least the age divided by [#BUSY_FACTOR].
@@ -27,6 +27,9 @@ public final class StallMonitor {
     /// How many times longer than a blocked thread a running one may delay its queue.
     static final int BUSY_FACTOR = 10;
 
+    /// The CPU time that counts as progress. A thread on a slow disk uses less between its waits.
+    static final long MIN_PROGRESS_NS = 1_000_000;
+
     /// The minimum interval between probes, so that frequent callers do not wake the pools each
     /// time.
     private static final long PROBE_INTERVAL_MS = 200;
@@ -35,7 +38,7 @@ public final class StallMonitor {
     private static final long STALL_THRESHOLD_MS = 5_000;
 
     private final List<Probe> eventLoops;
-    private final Probe workers;
+    private final List<Probe> workers;
     private final LongSupplier oldestFlushMs;
     private final LongSupplier nowMs;
     private final LongUnaryOperator cpuTime;
@@ -49,12 +52,12 @@ public final class StallMonitor {
     }
 
     /// @param eventLoops the network threads, which serve connections and also run partition events
-    /// @param workers the pool that runs the remaining partition events
+    /// @param workers the pools that run the remaining partition events
     /// @param oldestFlushMs the age of the oldest flush in progress, or 0 if there is none
     /// @param nowMs monotonic time, excluding pauses of this process
     public StallMonitor(
             List<? extends Executor> eventLoops,
-            Executor workers,
+            List<? extends Executor> workers,
             LongSupplier oldestFlushMs,
             LongSupplier nowMs) {
         this(
@@ -65,10 +68,10 @@ public final class StallMonitor {
                 threadId -> ManagementFactory.getThreadMXBean().getThreadCpuTime(threadId));
     }
 
-    /// @param cpuTime returns, for a thread id, a value that changes whenever that thread runs
+    /// @param cpuTime returns the CPU time of the thread with a given id, in nanoseconds
     StallMonitor(
             List<? extends Executor> eventLoops,
-            Executor workers,
+            List<? extends Executor> workers,
             LongSupplier oldestFlushMs,
             LongSupplier nowMs,
             LongUnaryOperator cpuTime) {
@@ -76,7 +79,7 @@ public final class StallMonitor {
         this.nowMs = nowMs;
         this.cpuTime = cpuTime;
         this.eventLoops = eventLoops.stream().map(loop -> new Probe(loop)).toList();
-        this.workers = new Probe(workers);
+        this.workers = workers.stream().map(pool -> new Probe(pool)).toList();
     }
 
     /// Returns the age of the oldest unfinished flush or queued task.
@@ -89,19 +92,19 @@ public final class StallMonitor {
         return allDelays().stallMs();
     }
 
-    /// Returns the age of the workers' queue.
+    /// Returns the age of the oldest queue of a worker pool.
     public long workerQueueAgeMs() {
-        return workers.measure().ageMs();
+        return longest(workers).ageMs();
     }
 
     /// Returns the longest time for which an event loop has not served its connections.
     public long eventLoopAgeMs() {
-        return eventLoopDelays().ageMs();
+        return longest(eventLoops).ageMs();
     }
 
     /// Returns the longest stall time of an event loop.
     public long eventLoopStallMs() {
-        return eventLoopDelays().stallMs();
+        return longest(eventLoops).stallMs();
     }
 
     /// Returns whether an event loop has been stalled for so long that the node should get no
@@ -112,12 +115,12 @@ public final class StallMonitor {
 
     private Delay allDelays() {
         long flushMs = oldestFlushMs.getAsLong();
-        return new Delay(flushMs, flushMs).max(workers.measure()).max(eventLoopDelays());
+        return new Delay(flushMs, flushMs).max(longest(workers)).max(longest(eventLoops));
     }
 
-    private Delay eventLoopDelays() {
+    private static Delay longest(List<Probe> probes) {
         var longest = Delay.NONE;
-        for (var probe : eventLoops) {
+        for (var probe : probes) {
             longest = longest.max(probe.measure());
         }
         return longest;
@@ -140,7 +143,7 @@ public final class StallMonitor {
         private long threadId = NO_THREAD;
 
         @GuardedBy("this")
-        private long lastCpuTime;
+        private long progressCpuNs;
 
         /// When the thread was last found to have run, or when the probe was sent.
         @GuardedBy("this")
@@ -154,7 +157,9 @@ public final class StallMonitor {
             synchronized (this) {
                 long atMs = nowMs.getAsLong();
                 if (isPending) {
-                    if (hasThreadRun()) {
+                    long cpuNs = threadCpuNs();
+                    if (cpuNs - progressCpuNs >= MIN_PROGRESS_NS) {
+                        progressCpuNs = cpuNs;
                         progressMs = atMs;
                     }
                     long ageMs = atMs - sentMs;
@@ -163,7 +168,7 @@ public final class StallMonitor {
                 if (atMs - sentMs < PROBE_INTERVAL_MS) {
                     return Delay.NONE;
                 }
-                var _ = hasThreadRun();
+                progressCpuNs = threadCpuNs();
                 isPending = true;
                 sentMs = atMs;
                 progressMs = atMs;
@@ -176,12 +181,9 @@ public final class StallMonitor {
             return Delay.NONE;
         }
 
-        /// Returns whether the thread has used a processor since the previous call.
         @GuardedBy("this")
-        private boolean hasThreadRun() {
-            long previous = lastCpuTime;
-            lastCpuTime = threadId == NO_THREAD ? previous : cpuTime.applyAsLong(threadId);
-            return lastCpuTime != previous;
+        private long threadCpuNs() {
+            return threadId == NO_THREAD ? 0 : cpuTime.applyAsLong(threadId);
         }
 
         @Override

@@ -26,14 +26,15 @@ import java.util.function.Supplier;
 ///
 /// 1. Once requests have used [#SLICE_NS], no further one starts until the loop has served its
 ///    other connections and timers. A request that has started is not interrupted.
-/// 2. Waiting requests are queued by owner, and the owners get one slice each in turn.
+/// 2. Waiting requests are queued by owner, and the owners get one slice each in turn. The client
+///    ids of one address share its slice, and alternate within it.
 /// 3. While the node's partition events wait for longer than [#MAX_QUEUE_AGE_MS], each slice is
 ///    followed by a pause, which leaves the processors to the work that was already admitted. The
 ///    pause is finite, so a node with a hung disk still tells its clients where the leaders are.
 ///
 /// Each event loop has one instance, which only its thread uses. The static methods use the
-/// instance of the calling thread, and limit nothing on other threads. A connection or call has at
-/// most one entry in the queues.
+/// instance of the calling thread, and limit nothing on other threads. A connection has at most one
+/// entry in the queues, and a call two.
 public final class RequestScheduler {
     /// The time for which client requests may use an event loop without interruption.
     static final long SLICE_NS = 5_000_000;
@@ -52,7 +53,10 @@ public final class RequestScheduler {
     private final Timer timer;
     private final LongSupplier queueAgeMs;
     private final LongSupplier nanoTime;
-    private final SequencedMap<ResourceOwner, Queue<Runnable>> waiting = new LinkedHashMap<>();
+
+    /// The waiting requests of each user or address, by client id.
+    private final SequencedMap<ResourceOwner, SequencedMap<String, Queue<Runnable>>> waiting =
+            new LinkedHashMap<>();
 
     /// The time that finished work has used of the current slice.
     private long usedNs;
@@ -117,7 +121,10 @@ public final class RequestScheduler {
         if (hasTime() && (isResuming || waiting.isEmpty())) {
             return true;
         }
-        waiting.computeIfAbsent(owner.get(), _ -> new ArrayDeque<>()).add(resume);
+        var client = owner.get();
+        waiting.computeIfAbsent(client.withoutClientId(), _ -> new LinkedHashMap<>())
+                .computeIfAbsent(client.clientId(), _ -> new ArrayDeque<>())
+                .add(resume);
         return false;
     }
 
@@ -171,8 +178,12 @@ public final class RequestScheduler {
         while (!waiting.isEmpty()) {
             var first = waiting.firstEntry();
             lastServed = first.getKey();
-            var resume = first.getValue().remove();
-            if (first.getValue().isEmpty()) {
+            var clients = first.getValue();
+            var client = clients.pollFirstEntry();
+            var resume = client.getValue().remove();
+            if (!client.getValue().isEmpty()) {
+                clients.putLast(client.getKey(), client.getValue());
+            } else if (clients.isEmpty()) {
                 waiting.remove(first.getKey());
             }
             resume.run();

@@ -39,7 +39,7 @@ final class ReplicationStream implements FrameOutbox.Owner {
     /// The interval between liveness checks, in milliseconds.
     static final int TICK_MS = 400;
 
-    /// The number of ticks without data from which a stream is silent. A peer sends at least every
+    /// A stream is silent after this many ticks without data. A healthy peer sends at least every
     /// second tick.
     static final int SILENT_TICKS = 3;
 

@@ -22,7 +22,7 @@ class StallMonitorTest {
     private final StallMonitor monitor =
             new StallMonitor(
                     List.of(Runnable::run, loop::add),
-                    pool::add,
+                    List.of(Runnable::run, pool::add),
                     flushMs::get,
                     nowMs::get,
                     _ -> cpuTime.get());
@@ -74,6 +74,7 @@ class StallMonitorTest {
         assertThat(monitor.stallMs()).isEqualTo(400);
 
         nowMs.addAndGet(2_000);
+        cpuTime.addAndGet(StallMonitor.MIN_PROGRESS_NS / 10);
         assertThat(monitor.stallMs()).isEqualTo(2_000);
         assertThat(monitor.eventLoopStallMs()).isEqualTo(2_000);
     }
@@ -101,7 +102,7 @@ class StallMonitorTest {
     private void runThreadsFor(long durationMs) {
         for (long ms = 0; ms < durationMs; ms += 500) {
             nowMs.addAndGet(500);
-            cpuTime.incrementAndGet();
+            cpuTime.addAndGet(StallMonitor.MIN_PROGRESS_NS);
             monitor.stallMs();
         }
     }
@@ -119,9 +120,10 @@ class StallMonitorTest {
         var closing =
                 new StallMonitor(
                         List.of(),
-                        _ -> {
-                            throw new RejectedExecutionException();
-                        },
+                        List.of(
+                                _ -> {
+                                    throw new RejectedExecutionException();
+                                }),
                         flushMs::get,
                         nowMs::get);
         closing.oldestWorkMs();

@@ -105,15 +105,35 @@ class RequestSchedulerTest {
         assertThat(served).containsExactly("alice", "bob");
     }
 
+    @Test
+    void clientIdsOfOneAddressShareItsSlices() {
+        for (int i = 0; i < 10; i++) {
+            send(ResourceOwner.address("many", "id-" + i), 5);
+        }
+        for (int i = 0; i < 2; i++) {
+            send(ResourceOwner.address("one", ""), 5);
+        }
+
+        for (int i = 0; i < 4; i++) {
+            timers.remove().run();
+        }
+
+        assertThat(served).containsExactly("many", "many", "one", "many", "one");
+    }
+
     private void send(String user, long costMs) {
+        send(ResourceOwner.user(user), costMs);
+    }
+
+    private void send(ResourceOwner owner, long costMs) {
         Runnable request =
                 () ->
                         scheduler.time(
                                 () -> {
-                                    served.add(user);
+                                    served.add(owner.name());
                                     nowNs += costMs * 1_000_000;
                                 });
-        if (scheduler.admitOrQueue(() -> ResourceOwner.user(user), request)) {
+        if (scheduler.admitOrQueue(() -> owner, request)) {
             request.run();
         }
     }

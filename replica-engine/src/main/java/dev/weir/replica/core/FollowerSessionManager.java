@@ -176,7 +176,7 @@ final class FollowerSessionManager {
             return;
         }
         if (follower.isStale(open.session())) {
-            onRepeatedOpen(follower, open);
+            onStaleOpen(follower, open);
             return;
         }
         if (open.leaderEpoch() != leaderEpoch
@@ -192,9 +192,10 @@ final class FollowerSessionManager {
         respondToOpen(follower, open);
     }
 
-    /// Responds again, in case the first response was lost. If it was only late, the follower gets
-    /// it first, and this one has no effect.
-    private void onRepeatedOpen(FollowerSession follower, ReplicaMessage.OpenSession open) {
+    /// Pushes again if the request repeats the session that is being pushed to, and rejects it
+    /// otherwise. The first response may have been lost. If it was only late, this one has no
+    /// effect.
+    private void onStaleOpen(FollowerSession follower, ReplicaMessage.OpenSession open) {
         if (follower.isPushing() && open.session().equals(follower.id())) {
             context.emit(new ReplicaEffect.ForcePush(follower.nodeId()));
         } else {

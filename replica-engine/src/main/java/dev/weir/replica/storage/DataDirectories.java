@@ -202,9 +202,9 @@ public final class DataDirectories implements AutoCloseable {
         return partitions;
     }
 
-    /// Returns the worker pool that drains partition mailboxes.
-    public Executor workers() {
-        return main.workers();
+    /// Returns the worker pools that drain partition mailboxes, one for each open directory.
+    public List<Executor> workers() {
+        return directories.stream().map(DataDirectory::workers).toList();
     }
 
     /// Returns the monitor that decides whether the wall clock is reliable enough for time-based

@@ -148,8 +148,8 @@ final class BrokerHeartbeatManager {
         stream.deadlineMs = nowMs + settings.sessionTimeoutMs();
         stream.metadataOffset =
                 Math.max(stream.metadataOffset, heartbeat.heartbeat().metadataOffset());
-        stream.workAge.record(heartbeat.heartbeat().oldestWorkMs(), lastTickMs);
-        stream.isSlow = heartbeat.heartbeat().oldestWorkMs() > Math.max(timeoutMs, toleratedMs);
+        stream.workAge.record(heartbeat.heartbeat().stallMs(), lastTickMs);
+        stream.isSlow = heartbeat.heartbeat().stallMs() > Math.max(timeoutMs, toleratedMs);
         stream.isClockUnreliable = heartbeat.heartbeat().isClockUnreliable();
         stream.gcPressure = heartbeat.heartbeat().gcPressure();
         stream.isDemotedForGc =
