@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -179,7 +178,7 @@ public final class HealthService {
                 image,
                 configs.resolver(image),
                 status.leaderId(),
-                new TreeMap<>(incidents.unhealthyPartitions()),
+                incidents.unhealthyPartitions(),
                 fencedSinceMs,
                 clusterStatus,
                 collector.trends(),

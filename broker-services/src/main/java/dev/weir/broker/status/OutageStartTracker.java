@@ -10,6 +10,7 @@ import dev.weir.metadata.watch.ImageListener;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
@@ -91,10 +92,13 @@ public final class OutageStartTracker implements ImageListener {
         }
     }
 
-    /// Returns a live view of the offline and under-replicated partitions, each with the start time
-    /// of the condition in epoch milliseconds, or 0 if that is unknown.
+    /// Returns a copy of the offline and under-replicated partitions, each with the start time of
+    /// the condition in epoch milliseconds, or 0 if that is unknown.
     public NavigableMap<TopicIdPartition, Long> unhealthyPartitions() {
-        return unhealthySinceMs;
+        // TreeMap's copy constructor fails if the map shrinks meanwhile.
+        var copy = new TreeMap<TopicIdPartition, Long>();
+        unhealthySinceMs.forEach(copy::put);
+        return copy;
     }
 
     /// Returns when the node was fenced, in epoch milliseconds. Empty if it is not fenced or the
