@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 /// cluster away from another user, also after a restart of all nodes.
 ///
 /// The system property `isolation.seconds` sets how long all resources stay exhausted, both before
-/// and after the restart. `isolation.connections` sets `max.connections`, whose default would make
+/// and after the restart, unless `isolation.restart.seconds` sets the latter. `isolation.connections` sets `max.connections`, whose default would make
 /// the test spend most of its time on TLS handshakes.
 @Tag("isolation")
 @Isolated("The latencies would include the load of other tests")
@@ -38,6 +38,8 @@ class TenantIsolationIT {
 
     private static final Duration EXHAUSTED =
             Duration.ofSeconds(Long.getLong("isolation.seconds", 20));
+    private static final Duration EXHAUSTED_AFTER_RESTART =
+            Duration.ofSeconds(Long.getLong("isolation.restart.seconds", EXHAUSTED.toSeconds()));
     private static final int MAX_CONNECTIONS = Integer.getInteger("isolation.connections", 200);
 
     private static final Duration STEP_TIMEOUT = Duration.ofMinutes(5);
@@ -63,16 +65,18 @@ class TenantIsolationIT {
             TrafficLoads.createBacklog(cluster, BACKLOG);
             BystanderWorkload.prepare(cluster);
 
-            exhaustAllResources("first start");
+            exhaustAllResources("first start", EXHAUSTED);
             long startNs = System.nanoTime();
             cluster.restartAll();
             Latency.reportSince("restart of all nodes", startNs);
             for (var resource : DURABLE_RESOURCES) {
+                // Half of its producer ids are invented, and have no owner until it writes again.
+                int percent = resource.equals("producer-state") ? 25 : 50;
                 softlyAwait(
                         "the tenant still owns its " + resource,
-                        () -> assertThat(cluster.holdsMostOf(TENANT, resource)).isTrue());
+                        () -> assertThat(cluster.isLargestOwner(TENANT, resource, percent)).isTrue());
             }
-            exhaustAllResources("after the restart");
+            exhaustAllResources("after the restart", EXHAUSTED_AFTER_RESTART);
         } catch (Exception | AssertionError e) {
             softly.errorsCollected().forEach(e::addSuppressed);
             throw e;
@@ -80,7 +84,7 @@ class TenantIsolationIT {
         softly.assertAll();
     }
 
-    private void exhaustAllResources(String phase) throws Exception {
+    private void exhaustAllResources(String phase, Duration duration) throws Exception {
         long term = cluster.controllerTerm();
         var bystander = new BystanderWorkload(cluster);
         try (var tenant = new GreedyTenant(cluster, TENANT);
@@ -96,8 +100,8 @@ class TenantIsolationIT {
 
             awaitCluster("the end of the phase")
                     .pollInterval(Duration.ofSeconds(1))
-                    .during(EXHAUSTED)
-                    .atMost(EXHAUSTED.plus(STEP_TIMEOUT))
+                    .during(duration)
+                    .atMost(duration.plus(STEP_TIMEOUT))
                     .failFast("a node has exited", () -> !areAllNodesAlive())
                     .until(this::areAllNodesAlive);
             report(phase + ", exhausted", bystander);
