@@ -34,13 +34,16 @@ public final class ProducerBatchOrder implements AutoCloseable {
     /// The most requests that an idempotent producer has in flight on a connection.
     private static final int MAX_IN_FLIGHT_REQUESTS = 5;
 
+    private static final int THIS_NODE = -1;
+
     /// The position of a batch among the outstanding batches of its producer and partition.
     public enum Position {
         /// No earlier batch is outstanding.
         FIRST,
         /// An earlier batch may still be refused, or may have been.
         LATER,
-        /// An earlier batch was refused, and the client has not resent it yet.
+        /// An earlier batch was refused, and the client has not resent it yet. Or it is pending at
+        /// another node, which may still refuse it.
         AFTER_REFUSAL
     }
 
@@ -67,6 +70,7 @@ public final class ProducerBatchOrder implements AutoCloseable {
 
     private static final class Outstanding {
         int lastSequence;
+        int nodeId;
         int inFlight;
         boolean isRefused;
     }
@@ -84,10 +88,18 @@ public final class ProducerBatchOrder implements AutoCloseable {
         uncertainRequests = Math.max(0, uncertainRequests - 1);
     }
 
-    /// Notes a batch of a request, which need not be valid.
+    /// Notes a batch of a request, on a connection whose batches all stay on this node.
     ///
     /// @return null if the batch has no producer id
     public @Nullable Submission submit(String topic, PartitionProduceData data) {
+        return submit(topic, data, THIS_NODE);
+    }
+
+    /// Notes a batch of a request, which need not be valid.
+    ///
+    /// @param nodeId the node that the batch will be sent to
+    /// @return null if the batch has no producer id
+    public @Nullable Submission submit(String topic, PartitionProduceData data, int nodeId) {
         if (!(data.records() instanceof MemoryRecords records)) {
             // The batch of an oversized request was dropped unread, and will be retried.
             onUnknownRefusal();
@@ -106,26 +118,36 @@ public final class ProducerBatchOrder implements AutoCloseable {
                         data.index(),
                         header.producerId(),
                         header.producerEpoch());
-        return submit(writer, header.baseSequence());
+        return submit(writer, header.baseSequence(), nodeId);
     }
 
-    synchronized Submission submit(Writer writer, int baseSequence) {
+    synchronized Submission submit(Writer writer, int baseSequence, int nodeId) {
         var outstanding = inFlight.get(writer);
         outstanding = outstanding == null ? refused.remove(writer) : outstanding;
         Position position;
         if (outstanding == null) {
             outstanding = new Outstanding();
             position = uncertainRequests > 0 ? Position.LATER : Position.FIRST;
-        } else if ((baseSequence - outstanding.lastSequence) << 1 > 0) {
-            position = outstanding.isRefused ? Position.AFTER_REFUSAL : Position.LATER;
+        } else if (precedes(outstanding.lastSequence, baseSequence)) {
+            boolean mayOvertake = outstanding.isRefused || outstanding.nodeId != nodeId;
+            position = mayOvertake ? Position.AFTER_REFUSAL : Position.LATER;
         } else {
             outstanding.isRefused = false;
             position = Position.FIRST;
+        }
+        if (position != Position.AFTER_REFUSAL) {
+            outstanding.nodeId = nodeId;
         }
         outstanding.lastSequence = baseSequence;
         outstanding.inFlight++;
         inFlight.put(writer, outstanding);
         return new Submission(writer, position);
+    }
+
+    /// Compares two sequence numbers, which wrap from [Integer#MAX_VALUE] to 0. The shift makes the
+    /// highest bit of their 31-bit difference its sign.
+    private static boolean precedes(int first, int second) {
+        return (second - first) << 1 > 0;
     }
 
     /// Notes the error code that the client gets for a batch.

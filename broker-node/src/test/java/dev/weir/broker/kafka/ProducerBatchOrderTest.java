@@ -61,6 +61,18 @@ class ProducerBatchOrderTest {
         assertThat(send(0, 0, Errors.NONE)).isEqualTo(Position.FIRST);
     }
 
+    @Test
+    void batchForANewLeaderWaitsForTheOneAtThePreviousLeader() {
+        var first = submit(0, 0);
+        var second = order.submit(first.writer(), 1, 2);
+        order.complete(second, ProducerBatchOrder.RETRY_IN_ORDER);
+        order.complete(first, Errors.NOT_LEADER_OR_FOLLOWER);
+
+        assertThat(second.position()).isEqualTo(Position.AFTER_REFUSAL);
+        assertThat(order.submit(first.writer(), 0, 2).position()).isEqualTo(Position.FIRST);
+        assertThat(order.submit(first.writer(), 1, 2).position()).isEqualTo(Position.LATER);
+    }
+
     private Position send(int partition, int sequence, Errors outcome) {
         var submission = submit(partition, sequence);
         order.complete(submission, outcome);
@@ -69,6 +81,6 @@ class ProducerBatchOrderTest {
 
     private Submission submit(int partition, int sequence) {
         order.onRequest();
-        return order.submit(new ProducerBatchOrder.Writer(1, partition, 7, (short) 0), sequence);
+        return order.submit(new ProducerBatchOrder.Writer(1, partition, 7, (short) 0), sequence, 1);
     }
 }

@@ -60,7 +60,7 @@ public final class ProduceSession implements AutoCloseable {
     /// @param transactionalId the id that owns the producer id of a transactional batch, which the
     ///   caller must be allowed to write with; empty for other batches
     /// @param allowsAnyFirstSequence whether the batch need not start at sequence 0 if the
-    ///   partition does not know its producer; does not apply to a forwarded batch
+    ///   partition does not know its producer; is not sent to another node
     public record Options(
             Acks acks,
             OptionalInt leaderEpoch,

@@ -28,7 +28,8 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// The client retries, not the gateway: a batch that waited here for a new leader could overtake an
 /// earlier one whose error the client has not seen yet. For the same reason, an idempotent batch is
-/// not sent between the refusal of an earlier one and its retry; see [ProducerBatchOrder].
+/// not sent between the refusal of an earlier one and its retry, or while an earlier one is pending
+/// at another node; see [ProducerBatchOrder].
 record ProduceRelay(Relay<ProduceRequestData, ProduceResponseData> relay)
         implements KafkaApiHandler<ProduceRequestData> {
 
@@ -73,14 +74,18 @@ record ProduceRelay(Relay<ProduceRequestData, ProduceResponseData> relay)
                                 RelayedBatches.class,
                                 () -> new RelayedBatches(new ProducerBatchOrder()))
                         .order();
-        var submissions = new HashMap<String, Map<Integer, ProducerBatchOrder.Submission>>();
-        var heldBack = holdBack(request, order, submissions);
-        if (!heldBack.topicData().isEmpty()) {
-            replies.add(
-                    CompletableFuture.completedFuture(
-                            errors(heldBack, ProducerBatchOrder.RETRY_IN_ORDER)));
-        }
-        for (var part : SPLITTER.split(request, relay.service(), call).values()) {
+        for (var byNode : SPLITTER.split(request, relay.service(), call).entrySet()) {
+            var part = byNode.getValue();
+            var submissions = new HashMap<String, Map<Integer, ProducerBatchOrder.Submission>>();
+            var heldBack = holdBack(part.request(), byNode.getKey(), order, submissions);
+            if (!heldBack.topicData().isEmpty()) {
+                replies.add(
+                        CompletableFuture.completedFuture(
+                                errors(heldBack, ProducerBatchOrder.RETRY_IN_ORDER)));
+            }
+            if (part.request().topicData().isEmpty()) {
+                continue;
+            }
             replies.add(
                     relay.call(part, Retry.NEVER, call)
                             .handle(
@@ -102,11 +107,12 @@ record ProduceRelay(Relay<ProduceRequestData, ProduceResponseData> relay)
         }
     }
 
-    /// Removes the batches that follow a refused one from the request, and returns them.
+    /// Removes the batches that could overtake an earlier one from a node's part, and returns them.
     ///
     /// @param submissions receives the other idempotent batches, by topic and partition
     private static ProduceRequestData holdBack(
             ProduceRequestData request,
+            int nodeId,
             ProducerBatchOrder order,
             Map<String, Map<Integer, ProducerBatchOrder.Submission>> submissions) {
         var heldBack = new ProduceRequestData();
@@ -118,7 +124,7 @@ record ProduceRelay(Relay<ProduceRequestData, ProduceResponseData> relay)
                 var submission =
                         byPartition.containsKey(partition.index())
                                 ? null
-                                : order.submit(topic.name(), partition);
+                                : order.submit(topic.name(), partition, nodeId);
                 if (submission == null) {
                     sent.add(partition);
                 } else if (submission.position() == ProducerBatchOrder.Position.AFTER_REFUSAL) {
@@ -135,6 +141,7 @@ record ProduceRelay(Relay<ProduceRequestData, ProduceResponseData> relay)
                         .add(new TopicProduceData().setName(topic.name()).setPartitionData(held));
             }
         }
+        request.topicData().removeIf(topic -> topic.partitionData().isEmpty());
         return heldBack;
     }
 
