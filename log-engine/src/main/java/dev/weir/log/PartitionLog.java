@@ -217,12 +217,14 @@ public final class PartitionLog implements AutoCloseable {
 
     /// Charges the producer state to a node's budget until the log is closed. Evicts producers of
     /// this or other logs if the node is then above its limit. Must be called at most once.
-    public void limitProducers(ProducerStateBudget budget) {
-        log.limitProducers(budget);
+    ///
+    /// @param nowMs the wall-clock time
+    public void limitProducers(ProducerStateBudget budget, long nowMs) {
+        log.limitProducers(budget, nowMs);
     }
 
     /// Evicts idle producers of this or other logs if the node's budget is nearly used up. Every
-    /// append does the same.
+    /// append does the same, but a truncation or a reset does not, so this must follow them.
     ///
     /// @param nowMs the wall-clock time
     public void evictProducers(long nowMs) {
@@ -327,9 +329,9 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /// Returns the producer state at the log start offset, encoded by
-    /// [ProducerStates#encodeSnapshot].
+    /// [ProducerStates#encodeForFollower].
     public byte[] producersAtStart() {
-        return startState.producerSnapshot();
+        return startState.producers().encodeForFollower(log.producers());
     }
 
     /// Returns whether a flush that begins now can go to [LogDirectory#journalFlush].

@@ -36,14 +36,15 @@ final class ProducerStateAccounting {
     void begin(ProducerStateBudget nodeBudget, ProducerStates recovered, long nowMs) {
         budget = nodeBudget;
         start.retainProducers(recovered);
-        attach(recovered, nowMs);
+        attach(recovered);
+        nodeBudget.evictExcess(nowMs);
     }
 
-    /// Charges a state that has replaced the previous one, which must be detached.
-    void attach(ProducerStates states, long nowMs) {
+    /// Charges a state that has replaced the previous one, which must be detached. An excess
+    /// remains until the next [#evict], which needs the current time.
+    void attach(ProducerStates states) {
         if (budget != null) {
             states.attach(budget, () -> shrinkCopies(states));
-            budget.evictExcess(nowMs);
         }
     }
 

@@ -165,8 +165,8 @@ final class SegmentedLog {
         return producers;
     }
 
-    void limitProducers(ProducerStateBudget budget) {
-        accounting.begin(budget, producers, lastAppendMs);
+    void limitProducers(ProducerStateBudget budget, long nowMs) {
+        accounting.begin(budget, producers, nowMs);
     }
 
     boolean admitProducer(
@@ -175,6 +175,7 @@ final class SegmentedLog {
     }
 
     void evictProducers(long nowMs) {
+        producers.expireDropped(nowMs);
         accounting.evict(nowMs);
     }
 
@@ -331,7 +332,7 @@ final class SegmentedLog {
                 if (last.sizeBytes() == 0) {
                     // A write to a full disk left it empty. The new segment reuses its base offset.
                     removeLastSegment();
-                } else {
+                } else if (isSnapshotDue()) {
                     addPendingSnapshot();
                 }
             }
@@ -349,18 +350,23 @@ final class SegmentedLog {
         addPendingSnapshot();
     }
 
-    /// Captures the producer state at the log end for the next flush to write.
-    private void addPendingSnapshot() {
-        // A large snapshot must not outweigh the batches whose replay it saves, or pile up.
+    /// Returns whether a full segment gets a producer snapshot. A large one must not outweigh the
+    /// batches whose replay it saves, but a replay cannot restore what compaction has removed.
+    private boolean isSnapshotDue() {
         int count = producers.size();
-        if (count > ProducerStates.DEFAULT_MAX_PRODUCERS
-                && (bytesSinceSnapshot < (long) count * RecordBatchFormat.HEADER_BYTES
-                        || !pendingSnapshots.isEmpty())) {
-            return;
-        }
+        return count <= ProducerStates.DEFAULT_MAX_PRODUCERS
+                || config.compaction().isEnabled()
+                || (bytesSinceSnapshot >= (long) count * RecordBatchFormat.HEADER_BYTES
+                        && pendingSnapshots.isEmpty());
+    }
+
+    /// Captures the producer state at the log end for the next flush to write. A large snapshot
+    /// replaces the pending ones, so that they do not fill the heap.
+    private void addPendingSnapshot() {
+        boolean isLarge = producers.size() > ProducerStates.DEFAULT_MAX_PRODUCERS;
         bytesSinceSnapshot = 0;
         var updated = new ArrayList<>(pendingSnapshots);
-        updated.removeIf(snapshot -> snapshot.offset() == endOffset);
+        updated.removeIf(snapshot -> isLarge || snapshot.offset() == endOffset);
         updated.add(new LogMetadataFileWriter.ProducerSnapshot(endOffset, producers));
         pendingSnapshots = List.copyOf(updated);
     }
@@ -523,7 +529,7 @@ final class SegmentedLog {
             replaceProducers(
                     new ProducerStateReplay(files, segments.all(), newEndOffset, lastAppendMs)
                             .run(start.producers(), recentProducers.latest()));
-            accounting.attach(producers, lastAppendMs);
+            accounting.attach(producers);
         }
         files.deleteProducerSnapshotsAbove(newEndOffset);
         stateFiles.write(generation, epochs, List.of());
@@ -579,7 +585,7 @@ final class SegmentedLog {
         replaceProducers(newProducers);
         var encoded = newProducers.encodeSnapshot();
         start.beginReset(newProducers);
-        accounting.attach(newProducers, lastAppendMs);
+        accounting.attach(newProducers);
         stateFiles.write(
                 generation,
                 newEpochs,

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.checkpoint.ChecksummedFrame;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerBatchMetadata;
 import dev.weir.log.producer.ProducerOwner;
@@ -283,6 +284,56 @@ class ProducerStateLimitTest {
     }
 
     @Test
+    void resetOfAnIdleLogDoesNotEndTheWindowsOfOtherPartitions() {
+        nowMs += 2 * IDLE_MS;
+        var states = new ProducerStates(100, 0);
+        for (int i = 0; i < 800; i++) {
+            follow(1, idOfTenant(i), nowMs, 0);
+            append(states, idOfTenant(1_000 + i), nowMs);
+        }
+
+        logs.getFirst().resetTo(800, LeaderEpochHistory.empty(), states);
+        logs.getFirst().evictProducers(nowMs);
+
+        assertThat(budget.usedBytes()).isLessThan(LIMIT);
+        for (int i = 0; i < 800; i++) {
+            assertThat(check(1, idOfTenant(i), 0)).isNotEqualTo(IN_ORDER);
+        }
+    }
+
+    @Test
+    void compactionAndResetsAllowForDroppedProducersOnlyDuringTheirWindow() {
+        var log = logs.getFirst();
+        for (int i = 0; i < TOO_MANY; i++) {
+            follow(0, idOfTenant(i), nowMs, 0);
+        }
+        log.advanceLogStart(log.logEndOffset());
+        assertThat(log.producers().lastOffsets().test(0)).isTrue();
+        assertThat(isReadableBeforeVersion3(log.producersAtStart())).isFalse();
+
+        log.evictProducers(nowMs + RETRY_WINDOW_MS);
+
+        assertThat(log.producers().lastOffsets().test(0)).isFalse();
+        assertThat(isReadableBeforeVersion3(log.producersAtStart())).isTrue();
+    }
+
+    @Test
+    void followerGetsManyProducersInAnEarlierVersion() {
+        var states = new ProducerStates(100, 0);
+        for (int i = 0; i < 20_001; i++) {
+            append(states, idOfTenant(i), nowMs);
+        }
+
+        assertThat(isReadableBeforeVersion3(states.encodeSnapshot())).isFalse();
+        assertThat(isReadableBeforeVersion3(states.encodeForFollower(states))).isTrue();
+    }
+
+    private static boolean isReadableBeforeVersion3(byte[] snapshot) {
+        return ChecksummedFrame.decode("PROD", 2, snapshot)
+                instanceof ChecksummedFrame.DecodeResult.Valid;
+    }
+
+    @Test
     void stateAtTheLogStartShrinksWithEvictions() {
         var log = logs.getFirst();
         follow(0, ALICE_ID, nowMs, 0);
@@ -433,7 +484,7 @@ class ProducerStateLimitTest {
             var log =
                     PartitionLog.open(
                             directory, partition, new LogConfig(1 << 20, 1L << 40, 200), nowMs);
-            log.limitProducers(budget);
+            log.limitProducers(budget, nowMs);
             assertThat(budget.usedBytes()).isLessThan(LIMIT);
             logs.add(log);
         }

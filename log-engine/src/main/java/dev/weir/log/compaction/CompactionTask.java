@@ -337,7 +337,8 @@ public final class CompactionTask implements Runnable {
         if (retained.recordCount() < batch.recordCount() || batch.isTransactional()) {
             changedBatches++;
         }
-        var isLastOfProducer = parameters.producerLastOffsets().test(batch.lastOffset());
+        var isLastOfProducer =
+                batch.hasProducerId() && parameters.producerLastOffsets().test(batch.lastOffset());
         if (retained.recordCount() > 0 || isBoundary || isLastOfProducer) {
             cleaned.add(
                     batch.isTransactional()

@@ -4,41 +4,63 @@ package dev.weir.log.producer;
 import static dev.weir.log.producer.ProducerStates.RETRY_WINDOW_MS;
 
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Map;
 import java.util.TreeMap;
 
 /// Remembers which producers of a partition were dropped within their [retry
-/// window][ProducerStates#RETRY_WINDOW_MS], as one range of ids for each owner tag. A leader cannot
-/// tell whether a batch of such a producer is a retry.
+/// window][ProducerStates#RETRY_WINDOW_MS], as one range of ids for each owner tag and
+/// [series][ProducerOwner#seriesOf]. A leader cannot tell whether a batch of such a producer is a
+/// retry.
 ///
-/// New ids are higher than earlier ones, so new producers are normally outside the range.
+/// New ids are higher than earlier ones of their series, so new producers are normally outside the
+/// range.
 ///
 /// Not thread-safe.
 final class DroppedProducers {
 
-    /// Further owners share one range, which applies to all tags.
+    /// Further owners in a series share one range, which applies to all tags. They are those with
+    /// the lowest ids, so an owner that invents high ids cannot extend it to future ids.
     private static final int MAX_OWNERS = 64;
 
-    private static final int ANY_TAG = -1;
+    /// Higher than every tag.
+    private static final int ANY_TAG = 1 << 17;
+
+    private static final int SERIES_SHIFT = 18;
     private static final int RANGE_BYTES = Integer.BYTES + 3 * Long.BYTES + Short.BYTES;
 
-    /// The inclusive bounds of the dropped keys, epochs and times of the last append.
-    private record Range(long firstKey, long lastKey, short lastEpoch, long lastAppendMs) {
+    /// The inclusive bounds of the dropped [numbers][ProducerOwner#numberOf], epochs and times of
+    /// the last append.
+    private record Range(long first, long last, short lastEpoch, long lastAppendMs) {
 
         Range union(Range other) {
             return new Range(
-                    Math.min(firstKey, other.firstKey),
-                    Math.max(lastKey, other.lastKey),
+                    Math.min(first, other.first),
+                    Math.max(last, other.last),
                     (short) Math.max(lastEpoch, other.lastEpoch),
                     Math.max(lastAppendMs, other.lastAppendMs));
         }
 
-        /// A time far in the future is from before the clock was set back.
+        /// A time far in the future is from before the clock was set back. The window then starts
+        /// again, instead of lasting until the clock has caught up.
+        Range adjustedTo(long nowMs) {
+            return lastAppendMs - nowMs < RETRY_WINDOW_MS
+                    ? this
+                    : new Range(first, last, lastEpoch, nowMs);
+        }
+
         boolean hasEnded(long nowMs) {
-            return Math.abs(nowMs - lastAppendMs) >= RETRY_WINDOW_MS;
+            return nowMs - lastAppendMs >= RETRY_WINDOW_MS;
         }
     }
 
+    /// The ranges by [#slot].
     private final TreeMap<Integer, Range> ranges = new TreeMap<>();
+
+    private static int slot(int series, int tag) {
+        return (series << SERIES_SHIFT) + tag;
+    }
 
     boolean isEmpty() {
         return ranges.isEmpty();
@@ -46,12 +68,11 @@ final class DroppedProducers {
 
     /// Notes that a producer is dropped. Does nothing if its retry window has ended.
     void add(ProducerEntry entry, long nowMs) {
-        long key = ProducerOwner.keyOf(entry.producerId());
-        long appendMs =
-                entry.lastAppendMs() - nowMs < RETRY_WINDOW_MS ? entry.lastAppendMs() : nowMs;
-        var range = new Range(key, key, entry.epoch(), appendMs);
+        long id = entry.producerId();
+        long number = ProducerOwner.numberOf(id);
+        var range = new Range(number, number, entry.epoch(), entry.lastAppendMs());
         if (!range.hasEnded(nowMs)) {
-            add(ProducerOwner.tagOf(entry.producerId()), range);
+            add(slot(ProducerOwner.seriesOf(id), ProducerOwner.tagOf(id)), range.adjustedTo(nowMs));
         }
     }
 
@@ -59,30 +80,45 @@ final class DroppedProducers {
         other.ranges.forEach(this::add);
     }
 
-    private void add(int tag, Range range) {
-        boolean fits = ranges.size() < MAX_OWNERS || ranges.containsKey(tag);
-        ranges.merge(fits ? tag : ANY_TAG, range, Range::union);
+    private void add(int slot, Range range) {
+        ranges.merge(slot, range, Range::union);
+        if (ranges.size() <= MAX_OWNERS) {
+            return;
+        }
+        int series = slot >> SERIES_SHIFT;
+        var owners = ranges.subMap(slot(series, 0), slot(series, ANY_TAG));
+        if (owners.size() > MAX_OWNERS) {
+            Map.Entry<Integer, Range> lowest =
+                    Collections.min(
+                            owners.entrySet(),
+                            Comparator.comparingLong(it -> it.getValue().last()));
+            var shared = lowest.getValue();
+            ranges.remove(lowest.getKey());
+            ranges.merge(slot(series, ANY_TAG), shared, Range::union);
+        }
     }
 
     /// Forgets the ranges whose retry windows have ended.
     void expire(long nowMs) {
         if (!ranges.isEmpty()) {
+            ranges.replaceAll((_, range) -> range.adjustedTo(nowMs));
             ranges.values().removeIf(range -> range.hasEnded(nowMs));
         }
     }
 
     /// Returns whether this epoch of a producer may have been dropped within its retry window.
     boolean mayContain(long producerId, short epoch, long nowMs) {
-        long key = ProducerOwner.keyOf(producerId);
-        return contains(ProducerOwner.tagOf(producerId), key, epoch, nowMs)
-                || contains(ANY_TAG, key, epoch, nowMs);
+        int series = ProducerOwner.seriesOf(producerId);
+        long number = ProducerOwner.numberOf(producerId);
+        return contains(slot(series, ProducerOwner.tagOf(producerId)), number, epoch, nowMs)
+                || contains(slot(series, ANY_TAG), number, epoch, nowMs);
     }
 
-    private boolean contains(int tag, long key, short epoch, long nowMs) {
-        var range = ranges.get(tag);
+    private boolean contains(int slot, long number, short epoch, long nowMs) {
+        var range = ranges.get(slot);
         return range != null
-                && key >= range.firstKey()
-                && key <= range.lastKey()
+                && number >= range.first()
+                && number <= range.last()
                 && epoch <= range.lastEpoch()
                 && !range.hasEnded(nowMs);
     }
@@ -94,10 +130,10 @@ final class DroppedProducers {
     void encode(ByteBuffer out) {
         out.putInt(ranges.size());
         ranges.forEach(
-                (tag, range) ->
-                        out.putInt(tag)
-                                .putLong(range.firstKey())
-                                .putLong(range.lastKey())
+                (slot, range) ->
+                        out.putInt(slot)
+                                .putLong(range.first())
+                                .putLong(range.last())
                                 .putShort(range.lastEpoch())
                                 .putLong(range.lastAppendMs()));
     }

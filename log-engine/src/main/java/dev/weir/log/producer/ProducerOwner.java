@@ -147,6 +147,28 @@ public final class ProducerOwner {
                 : (int) (producerId >> TRANSACTIONAL_SHIFT) & TAG_MASK;
     }
 
+    /// Returns a small number for the counter that an id comes from: 0 or 1 for an idempotent or a
+    /// transactional id without a tag, 2 for a tagged idempotent id, and otherwise 3 plus the
+    /// coordinator's partition.
+    static int seriesOf(long producerId) {
+        boolean isIdempotent = producerId < FIRST_TRANSACTIONAL_ID;
+        if (tagOf(producerId) == NO_TAG) {
+            return isIdempotent ? 0 : 1;
+        }
+        return isIdempotent
+                ? 2
+                : 3 + (int) ((producerId - FIRST_TRANSACTIONAL_ID) / (2 * TRANSACTIONAL_FLAG));
+    }
+
+    /// Returns the position of an id in its [series][#seriesOf], which does not depend on its tag.
+    static long numberOf(long producerId) {
+        if (tagOf(producerId) == NO_TAG) {
+            return producerId;
+        }
+        int bits = producerId < FIRST_TRANSACTIONAL_ID ? IDEMPOTENT_SHIFT : TRANSACTIONAL_SHIFT;
+        return producerId & ((1L << bits) - 1);
+    }
+
     /// Returns the part of a tag that identifies the user or the address.
     static int withoutClientId(int tag) {
         return tag < FIRST_ADDRESS_TAG ? tag : (tag >> CLIENT_ID_BITS) << CLIENT_ID_BITS;

@@ -35,7 +35,8 @@ import java.util.stream.LongStream;
 /// - No removal lets a retry pass as a new batch within the [#RETRY_WINDOW_MS].
 /// - Unlike in Kafka, the state of a transactional producer does not expire between transactions
 ///   either. A legacy client keeps its epoch, so only its sequences keep a delayed copy of a batch
-///   out of a later transaction, and the wall clock can jump while that copy is in flight.
+///   out of a later transaction, and the wall clock can jump while that copy is in flight. It
+///   can still be evicted when it is idle.
 /// - A marker with a higher epoch starts that epoch without batches (KIP-890). After a marker with
 ///   the same epoch, sequences continue.
 ///
@@ -72,6 +73,9 @@ public final class ProducerStates {
 
     /// A snapshot of more producers has the packed version, which is a quarter of the size.
     private static final int MAX_UNPACKED_PRODUCERS = 2 * DEFAULT_MAX_PRODUCERS;
+
+    /// The largest size of the unpacked producers that are sent to a follower.
+    private static final int MAX_UNPACKED_FOLLOWER_BYTES = 8 << 20;
 
     private final ProducerTable states;
     private final int maxProducers;
@@ -147,7 +151,13 @@ public final class ProducerStates {
         return epoch == state.epoch()
                 && !batches.isEmpty()
                 && batches.size() < MAX_BATCHES
-                && (batches.getFirst().baseSequence() - sequence) << 1 > 0;
+                && precedes(sequence, batches.getFirst().baseSequence());
+    }
+
+    /// Compares two sequence numbers, which wrap from [Integer#MAX_VALUE] to 0. The shift makes the
+    /// highest bit of their 31-bit difference its sign.
+    private static boolean precedes(int first, int second) {
+        return (second - first) << 1 > 0;
     }
 
     private static SequenceCheck check(
@@ -252,7 +262,7 @@ public final class ProducerStates {
         states.setOrigin(producerId, writer, isLive);
     }
 
-    /// Returns whether the budget allows the leader to append a batch. It always does for a known
+    /// Returns whether the limits allow the leader to append a batch. They always do for a known
     /// producer, unless the batch starts a transaction. May evict idle producers of any partition.
     ///
     /// @param nowMs the wall-clock time
@@ -267,7 +277,16 @@ public final class ProducerStates {
                 && !budget.admitsTransaction(writer)) {
             return false;
         }
-        return contains(producerId) || budget.admitProducer(writer, producerId, nowMs);
+        return contains(producerId)
+                || (budget.admitProducer(writer, producerId, nowMs)
+                        && states.admitProducer(writer.tag(), nowMs));
+    }
+
+    /// Forgets the dropped producers whose retry windows have ended. Every append does the same.
+    ///
+    /// @param nowMs the wall-clock time
+    public void expireDropped(long nowMs) {
+        states.expireDropped(nowMs);
     }
 
     /// Returns whether the producer has a state, even an expired one.
@@ -408,7 +427,7 @@ public final class ProducerStates {
     }
 
     /// Returns an immutable test for the last offset of each producer's latest batch, if its epoch
-    /// has one.
+    /// has one. While some producers count as dropped, any offset may be such an offset.
     public LongPredicate lastOffsets() {
         var offsets = LongStream.builder();
         states.forEach(
@@ -417,6 +436,10 @@ public final class ProducerStates {
                         offsets.accept(state.lastOffset());
                     }
                 });
+        // Checked last, because another thread may drop producers meanwhile.
+        if (states.hasDropped()) {
+            return _ -> true;
+        }
         long[] sorted = offsets.build().toArray();
         Arrays.sort(sorted);
         return offset -> Arrays.binarySearch(sorted, offset) >= 0;
@@ -523,7 +546,23 @@ public final class ProducerStates {
     public byte[] encodeSnapshot() {
         // Another thread may remove producers meanwhile.
         var table = states.copy();
-        boolean isPacked = table.size() > MAX_UNPACKED_PRODUCERS || table.hasDropped();
+        return encodeTable(table, table.size() > MAX_UNPACKED_PRODUCERS || table.hasDropped());
+    }
+
+    /// Like [#encodeSnapshot], but uses version 3 only if no other can hold the state, because a
+    /// follower that has not been upgraded cannot read it.
+    ///
+    /// @param current the state at the log end, which knows whether any producer still counts as
+    ///   dropped
+    public byte[] encodeForFollower(ProducerStates current) {
+        var table = states.copy();
+        return encodeTable(
+                table,
+                (table.hasDropped() && current.states.hasDropped())
+                        || unpackedBytes(table) > MAX_UNPACKED_FOLLOWER_BYTES);
+    }
+
+    private byte[] encodeTable(ProducerTable table, boolean isPacked) {
         var bytes = HEADER_BYTES + (isPacked ? table.encodedBytes() : unpackedBytes(table));
         var buffer =
                 ByteBuffer.allocate(

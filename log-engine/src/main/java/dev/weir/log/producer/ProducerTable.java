@@ -41,7 +41,7 @@ final class ProducerTable {
     /// A smaller change is not reported, so that most appends do not need the budget's lock.
     private static final int CHARGE_TOLERANCE_BYTES = 32;
 
-    /// One pass drops the selected owners' producers divided by this.
+    /// One pass drops an eighth of the selected owners' producers.
     private static final int DROP_DIVISOR = 8;
 
     /// The number of offsets from which a pass estimates which producers are the oldest.
@@ -73,6 +73,7 @@ final class ProducerTable {
     }
 
     private final ProducerPages pages;
+    private final long maxBytes;
     private final DroppedProducers dropped = new DroppedProducers();
     private Map<Integer, Holding> holdings = new HashMap<>(2);
 
@@ -86,16 +87,17 @@ final class ProducerTable {
     private Runnable onShrunk = () -> {};
 
     ProducerTable() {
-        this(new ProducerPages());
+        this(new ProducerPages(), MAX_BYTES);
     }
 
-    private ProducerTable(ProducerPages pages) {
+    ProducerTable(ProducerPages pages, long maxBytes) {
         this.pages = pages;
+        this.maxBytes = maxBytes;
     }
 
     /// Returns an independent table that is not attached. The two share their unchanged memory.
     synchronized ProducerTable copy() {
-        var copy = new ProducerTable(pages.copy());
+        var copy = new ProducerTable(pages.copy(), maxBytes);
         copy.dropped.addAll(dropped);
         holdings.forEach((tag, holding) -> copy.holdings.put(tag, holding.copy()));
         copy.evictableBytes = evictableBytes;
@@ -120,6 +122,10 @@ final class ProducerTable {
     /// See [DroppedProducers#mayContain].
     synchronized boolean mayHaveDropped(long producerId, short epoch, long nowMs) {
         return dropped.mayContain(producerId, epoch, nowMs);
+    }
+
+    synchronized void expireDropped(long nowMs) {
+        dropped.expire(nowMs);
     }
 
     synchronized boolean hasDropped() {
@@ -279,11 +285,27 @@ final class ProducerTable {
                 var _ = evict(largeOwners(), nowMs);
             }
         }
-        while (evictableBytes > 0
-                && evictableBytes + (long) holdings.size() * ProducerStateBudget.HOLDING_BYTES
-                        > MAX_BYTES) {
+        while (evictableBytes > 0 && usedBytes() > maxBytes) {
             var _ = drop(largeOwners(), _ -> true, nowMs);
         }
+    }
+
+    /// Returns whether a leader may add a producer with this tag, and evicts idle producers if that
+    /// helps. The largest owner is refused in the last eighth of the partition's limit, so that the
+    /// leader need not drop recent producers.
+    synchronized boolean admitProducer(int tag, long nowMs) {
+        long admissionBytes = maxBytes - maxBytes / 8;
+        if (usedBytes() > admissionBytes) {
+            var _ = evict(largeOwners(), nowMs);
+        }
+        var own = holdings.get(tag);
+        return usedBytes() <= admissionBytes
+                || own == null
+                || anyHolding(_ -> true, it -> it.bytes > own.bytes);
+    }
+
+    private long usedBytes() {
+        return evictableBytes + (long) holdings.size() * ProducerStateBudget.HOLDING_BYTES;
     }
 
     /// Selects the owners that hold a large part of this table, or all owners if there are none.

@@ -86,7 +86,8 @@ public final class LocalPartition implements Partition {
     public LocalPartition(PartitionLog log, long highWatermark, PartitionContext services) {
         this.log = log;
         this.services = services;
-        services.ports().producerBudget().ifPresent(log::limitProducers);
+        long nowMs = services.clocks().wallMs().getAsLong();
+        services.ports().producerBudget().ifPresent(budget -> log.limitProducers(budget, nowMs));
         var state =
                 new RecoveredLogState(
                         log.logStartOffset(),

@@ -201,6 +201,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
             }
             case PartitionMailboxMessage.TruncationDone(var outcome) -> {
                 truncation.onCompleted();
+                log.evictProducers(wallMs());
                 configure();
                 step(outcome);
                 completeFlush();
