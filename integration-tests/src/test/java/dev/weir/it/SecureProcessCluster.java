@@ -181,13 +181,17 @@ final class SecureProcessCluster implements AutoCloseable {
         return isLargestOwner(user, resource, 50);
     }
 
-    /// Returns whether a user is the largest owner on every node, with this share of the limit or more.
+    /// Returns whether a user is the largest owner on every node, with this share of the limit or
+    /// more.
     boolean isLargestOwner(String user, String resource, int minPercent) {
         return usage().stream()
                         .filter(each -> each.getResource().equals(resource))
                         .filter(each -> each.getOwnersCount() > 0)
                         .filter(each -> each.getOwners(0).getUser().equals(user))
-                        .filter(each -> each.getOwners(0).getBytes() >= each.getLimitBytes() * minPercent / 100)
+                        .filter(
+                                each ->
+                                        each.getOwners(0).getBytes()
+                                                >= each.getLimitBytes() * minPercent / 100)
                         .count()
                 == nodes().size();
     }

@@ -30,8 +30,9 @@ import java.util.stream.Stream;
 /// cluster away from another user, also after a restart of all nodes.
 ///
 /// The system property `isolation.seconds` sets how long all resources stay exhausted, both before
-/// and after the restart, unless `isolation.restart.seconds` sets the latter. `isolation.connections` sets `max.connections`, whose default would make
-/// the test spend most of its time on TLS handshakes.
+/// and after the restart, unless `isolation.restart.seconds` sets the latter.
+/// `isolation.connections` sets `max.connections`, whose default would make the test spend most of
+/// its time on TLS handshakes.
 @Tag("isolation")
 @Isolated("The latencies would include the load of other tests")
 class TenantIsolationIT {
@@ -74,7 +75,9 @@ class TenantIsolationIT {
                 int percent = resource.equals("producer-state") ? 25 : 50;
                 softlyAwait(
                         "the tenant still owns its " + resource,
-                        () -> assertThat(cluster.isLargestOwner(TENANT, resource, percent)).isTrue());
+                        () ->
+                                assertThat(cluster.isLargestOwner(TENANT, resource, percent))
+                                        .isTrue());
             }
             exhaustAllResources("after the restart", EXHAUSTED_AFTER_RESTART);
         } catch (Exception | AssertionError e) {

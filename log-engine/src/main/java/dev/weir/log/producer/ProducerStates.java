@@ -35,8 +35,8 @@ import java.util.stream.LongStream;
 /// - No removal lets a retry pass as a new batch within the [#RETRY_WINDOW_MS].
 /// - Unlike in Kafka, the state of a transactional producer does not expire between transactions
 ///   either. A legacy client keeps its epoch, so only its sequences keep a delayed copy of a batch
-///   out of a later transaction, and the wall clock can jump while that copy is in flight. It
-///   can still be evicted when it is idle.
+///   out of a later transaction, and the wall clock can jump while that copy is in flight. It can
+///   still be evicted when it is idle.
 /// - A marker with a higher epoch starts that epoch without batches (KIP-890). After a marker with
 ///   the same epoch, sequences continue.
 ///
