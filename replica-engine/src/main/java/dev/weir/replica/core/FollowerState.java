@@ -24,7 +24,7 @@ final class FollowerState implements EpochState {
     static final long OPEN_TIMEOUT_MS = 500;
 
     /// The limit to which [#OPEN_TIMEOUT_MS] doubles.
-    static final long MAX_OPEN_TIMEOUT_MS = 4_000;
+    static final long MAX_OPEN_TIMEOUT_MS = 2_000;
 
     /// How long a [ReplicaEvent.SlowTransfer] postpones that timeout. It spans the gap between the
     /// events of two consecutive messages.

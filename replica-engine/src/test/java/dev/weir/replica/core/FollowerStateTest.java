@@ -134,7 +134,7 @@ class FollowerStateTest {
     void repeatsItsRequestAndReopensWithHigherSessionNumberOnlyIfRejected() {
         var first = follow(Durability.FSYNC, true);
 
-        for (int waitMs : List.of(500, 1_000, 2_000, 4_000, 4_000)) {
+        for (int waitMs : List.of(500, 1_000, 2_000, 2_000)) {
             follower.tick(waitMs - 1);
             assertThat(opensNothing()).as("within %d ms", waitMs).isTrue();
             follower.tick(1);

@@ -23,7 +23,7 @@ class ProducerAdmissionTest {
 
     @Test
     void rejectsOnlyNewProducersOfTheOwnerUntilOneIsIdle() {
-        fixture.partition.log().limitProducers(new ProducerStateBudget(16_000), 0);
+        fixture.partition.log().limitProducers(new ProducerStateBudget(16_000), fixture.wallMs);
         int refused = 0;
         while (refused < 1_000
                 && produce("tenant", refused, 0) instanceof ProduceOutcome.Accepted) {
@@ -54,7 +54,7 @@ class ProducerAdmissionTest {
             assertThat(produce("tenant", id, 0)).isInstanceOf(ProduceOutcome.Accepted.class);
         }
 
-        fixture.partition.log().limitProducers(new ProducerStateBudget(3_000), 0);
+        fixture.partition.log().limitProducers(new ProducerStateBudget(3_000), fixture.wallMs);
 
         assertThat(produce("tenant", 0, 0, true)).isInstanceOf(ProduceOutcome.Overloaded.class);
         assertThat(produce("tenant", 0, 1, true)).isInstanceOf(ProduceOutcome.Overloaded.class);
