@@ -69,7 +69,7 @@ public final class RequestSchedulingInterceptor implements ServerInterceptor {
                 return;
             }
             if (delayed.isEmpty() && RequestScheduler.tryAdmit(caller::owner, this::deliver)) {
-                RequestScheduler.runTimed(delivery);
+                RequestScheduler.runTimed(caller::owner, delivery);
                 return;
             }
             delayed.add(Context.current().wrap(delivery));
@@ -79,7 +79,7 @@ public final class RequestSchedulingInterceptor implements ServerInterceptor {
             }
             // A message that exceeds the window has already waited for memory, so there are few.
             if (sizeBytes > ReceiveWindow.INITIAL_BYTES) {
-                RequestScheduler.runTimed(this::deliver);
+                RequestScheduler.runTimed(caller::owner, this::deliver);
             } else {
                 onCancel();
                 var _ = CallerInterceptor.reject(call, OverloadErrors.ofCalls());
@@ -92,7 +92,7 @@ public final class RequestSchedulingInterceptor implements ServerInterceptor {
             if (!delayed.isEmpty()) {
                 delayed.add(Context.current().wrap(delivery));
             } else if (!isEnded) {
-                RequestScheduler.runTimed(delivery);
+                RequestScheduler.runTimed(caller::owner, delivery);
             }
         }
 

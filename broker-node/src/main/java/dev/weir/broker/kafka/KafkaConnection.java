@@ -263,7 +263,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
             return;
         }
         isProcessing = true;
-        RequestScheduler.runTimed(this::readRequests);
+        RequestScheduler.runTimed(this::owner, this::readRequests);
         isProcessing = false;
         chargeInbound();
         scheduleArrivalCheck();

@@ -8,7 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Queue;
 import java.util.SequencedMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -31,6 +33,9 @@ import java.util.function.Supplier;
 /// 3. While the node's partition events wait for longer than [#MAX_QUEUE_AGE_MS], each slice is
 ///    followed by a pause, which leaves the processors to the work that was already admitted. The
 ///    pause is finite, so a node with a hung disk still tells its clients where the leaders are.
+/// 4. On a node with very little CPU, a single request can take seconds, and its replication takes
+///    as long again. An owner whose requests repeatedly exceed [#LONG_REQUEST_NS] is therefore
+///    paused for a multiple of their time, while the other owners continue.
 ///
 /// Each event loop has one instance, which only its thread uses. The static methods use the
 /// instance of the calling thread, and limit nothing on other threads. A connection has at most one
@@ -42,10 +47,19 @@ public final class RequestScheduler {
     /// The age of the node's queued partition events above which less client work is admitted.
     static final long MAX_QUEUE_AGE_MS = 100;
 
-    /// The ratio of a pause to the slice before it.
+    /// The ratio of a pause to the work before it.
     static final int PAUSE_FACTOR = 3;
 
     static final long MAX_PAUSE_NS = 100_000_000;
+
+    /// The duration from which a request counts as long.
+    static final long LONG_REQUEST_NS = 250_000_000;
+
+    /// How long a long request is remembered. An isolated one may have been caused by a pause of
+    /// the process.
+    static final long LONG_REQUEST_WINDOW_NS = 60_000_000_000L;
+
+    static final long MAX_OWNER_PAUSE_NS = 20_000_000_000L;
 
     private static final Logger LOG = LoggerFactory.getLogger(RequestScheduler.class);
     private static final ThreadLocal<@Nullable RequestScheduler> CURRENT = new ThreadLocal<>();
@@ -58,6 +72,15 @@ public final class RequestScheduler {
     private final SequencedMap<ResourceOwner, SequencedMap<String, Queue<Runnable>>> waiting =
             new LinkedHashMap<>();
 
+    /// The waiting requests of the owners that are paused.
+    private final Map<ResourceOwner, Queue<Runnable>> paused = new HashMap<>();
+
+    /// Each owner's latest long request. The window holds only a few hundred.
+    private final Map<ResourceOwner, LongRequest> longRequests = new HashMap<>();
+
+    /// The owner of the work in progress.
+    private @Nullable Supplier<ResourceOwner> running;
+
     /// The time that finished work has used of the current slice.
     private long usedNs;
 
@@ -68,6 +91,8 @@ public final class RequestScheduler {
     private boolean isResuming;
     private boolean isSliceScheduled;
     private @Nullable ResourceOwner lastServed;
+
+    private record LongRequest(long durationNs, long endNs) {}
 
     /// Runs a task on the event loop after a delay, and after the loop has polled its connections.
     interface Timer {
@@ -99,7 +124,7 @@ public final class RequestScheduler {
 
     /// Returns whether a client's request may be read on this thread now.
     ///
-    /// @param owner called only if the request must wait
+    /// @param owner called only while the event loop is busy
     /// @param resume if the request must wait, run once on this thread when it is its turn
     public static boolean tryAdmit(Supplier<ResourceOwner> owner, Runnable resume) {
         var current = CURRENT.get();
@@ -108,42 +133,87 @@ public final class RequestScheduler {
 
     /// Runs work for a client on this thread, and counts its time towards the current slice. Nested
     /// work is counted once.
-    public static void runTimed(Runnable work) {
+    public static void runTimed(Supplier<ResourceOwner> owner, Runnable work) {
         var current = CURRENT.get();
         if (current == null) {
             work.run();
         } else {
-            current.time(work);
+            current.time(owner, work);
         }
     }
 
     boolean admitOrQueue(Supplier<ResourceOwner> owner, Runnable resume) {
+        var pausedRequests = paused.isEmpty() ? null : paused.get(owner.get());
+        if (pausedRequests != null) {
+            pausedRequests.add(resume);
+            return false;
+        }
         if (hasTime() && (isResuming || waiting.isEmpty())) {
             return true;
         }
-        var client = owner.get();
-        waiting.computeIfAbsent(client.withoutClientId(), _ -> new LinkedHashMap<>())
-                .computeIfAbsent(client.clientId(), _ -> new ArrayDeque<>())
-                .add(resume);
+        queueOf(owner.get()).add(resume);
         return false;
     }
 
-    void time(Runnable work) {
+    private Queue<Runnable> queueOf(ResourceOwner owner) {
+        return waiting.computeIfAbsent(owner.withoutClientId(), _ -> new LinkedHashMap<>())
+                .computeIfAbsent(owner.clientId(), _ -> new ArrayDeque<>());
+    }
+
+    void time(@Nullable Supplier<ResourceOwner> owner, Runnable work) {
         if (isTiming) {
             work.run();
             return;
         }
         isTiming = true;
+        running = owner;
         startNs = nanoTime.getAsLong();
         try {
             work.run();
         } finally {
             isTiming = false;
-            usedNs += nanoTime.getAsLong() - startNs;
-            if (!isSliceScheduled && (usedNs >= SLICE_NS || !waiting.isEmpty())) {
-                isSliceScheduled = true;
-                timer.schedule(this::startSlice, pauseNs());
+            long endNs = nanoTime.getAsLong();
+            usedNs += endNs - startNs;
+            if (endNs - startNs >= LONG_REQUEST_NS && running != null) {
+                onLongRequest(running.get(), new LongRequest(endNs - startNs, endNs));
             }
+            running = null;
+            scheduleSlice();
+        }
+    }
+
+    private void scheduleSlice() {
+        if (!isSliceScheduled && (usedNs >= SLICE_NS || !waiting.isEmpty())) {
+            isSliceScheduled = true;
+            timer.schedule(this::startSlice, pauseNs());
+        }
+    }
+
+    private void onLongRequest(ResourceOwner owner, LongRequest request) {
+        longRequests.values().removeIf(old -> request.endNs - old.endNs > LONG_REQUEST_WINDOW_NS);
+        var previous = longRequests.put(owner, request);
+        if (previous == null || paused.containsKey(owner)) {
+            return;
+        }
+        var requests = queueOf(owner);
+        waiting.computeIfPresent(
+                owner.withoutClientId(),
+                (_, clients) -> {
+                    clients.remove(owner.clientId());
+                    return clients.isEmpty() ? null : clients;
+                });
+        paused.put(owner, requests);
+        long durationNs = Math.min(previous.durationNs, request.durationNs);
+        timer.schedule(
+                () -> endPause(owner, requests),
+                Math.min(MAX_OWNER_PAUSE_NS, PAUSE_FACTOR * durationNs));
+    }
+
+    private void endPause(ResourceOwner owner, Queue<Runnable> requests) {
+        paused.remove(owner);
+        if (!requests.isEmpty()) {
+            queueOf(owner).addAll(requests);
+            scheduleSlice();
         }
     }
 
@@ -168,7 +238,7 @@ public final class RequestScheduler {
         lastServed = null;
         isResuming = true;
         try {
-            time(this::resumeWaiting);
+            time(null, this::resumeWaiting);
         } finally {
             isResuming = false;
         }
@@ -186,6 +256,8 @@ public final class RequestScheduler {
             } else if (clients.isEmpty()) {
                 waiting.remove(first.getKey());
             }
+            var party = first.getKey();
+            running = () -> new ResourceOwner(party.kind(), party.name(), client.getKey());
             resume.run();
             if (!hasTime()) {
                 return;

@@ -78,7 +78,7 @@ class RequestSchedulerTest {
     void slicesAreFollowedByBoundedPausesWhileQueuesAge() {
         queueAgeMs = RequestScheduler.MAX_QUEUE_AGE_MS + 1;
         send("alice", 6);
-        send("alice", 500);
+        send("alice", 200);
         send("alice", 6);
 
         timers.remove().run();
@@ -87,6 +87,35 @@ class RequestSchedulerTest {
 
         assertThat(served).hasSize(3);
         assertThat(pausesMs).containsExactly(18L, 100L, 0L);
+    }
+
+    @Test
+    void ownerOfRepeatedLongRequestsIsPausedAlone() {
+        send("tenant", 9_000);
+        timers.remove().run();
+        send("tenant", 1_000);
+        var endOfPause = timers.remove();
+        timers.remove().run();
+        assertThat(pausesMs).containsExactly(0L, 3_000L, 0L);
+
+        send("tenant", 1);
+        send("alice", 1);
+        assertThat(served).containsExactly("tenant", "tenant", "alice");
+        assertThat(timers).isEmpty();
+
+        endOfPause.run();
+        timers.remove().run();
+        assertThat(served).endsWith("alice", "tenant");
+    }
+
+    @Test
+    void isolatedLongRequestsCauseNoPause() {
+        send("alice", 1_000);
+        timers.remove().run();
+        nowNs += RequestScheduler.LONG_REQUEST_WINDOW_NS;
+        send("alice", 1_000);
+
+        assertThat(pausesMs).containsOnly(0L);
     }
 
     @Test
@@ -129,6 +158,7 @@ class RequestSchedulerTest {
         Runnable request =
                 () ->
                         scheduler.time(
+                                () -> owner,
                                 () -> {
                                     served.add(owner.name());
                                     nowNs += costMs * 1_000_000;
