@@ -27,7 +27,7 @@ final class LeadershipQueries {
     /// The target that stands for the active controller. All others are node ids.
     static final int CONTROLLER = -1;
 
-    /// What the queries show about one request.
+    /// The result of the queries for one request.
     enum Verdict {
         /// The local metadata is new enough.
         CURRENT,

@@ -45,7 +45,7 @@ public final class MemoryBudget {
         REJECTED
     }
 
-    /// What the users and addresses have done since the previous [#pollActivity].
+    /// The activity of the users and addresses since the previous [#pollActivity].
     ///
     /// @param refused those that [#tryAcquireWithinShare] has refused
     /// @param progressing those that have released memory while the budget was filling

@@ -66,7 +66,7 @@ public final class ProducerStateBudget {
     /// [#evictIdle] lets the largest owner grow by the limit divided by this.
     private static final int HEADROOM_DIVISOR = 12;
 
-    /// What one partition's producers with one tag are charged.
+    /// The charge for one partition's producers with one tag.
     ///
     /// @param evictableBytes the memory of those without an open transaction
     /// @param openCount the number of the others
