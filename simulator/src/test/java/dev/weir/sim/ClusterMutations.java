@@ -57,7 +57,7 @@ final class ClusterMutations {
                                     "return end.leaderEpoch() == lastEpoch && fetchOffset <="
                                             + " end.endOffset()",
                                     "return fetchOffset <= logEnd")
-                            .withLikelySeed(5),
+                            .withLikelySeed(1),
                     inReplica(
                             "a new follower truncates its log to its high watermark",
                             "B1 Q",
@@ -108,7 +108,7 @@ final class ClusterMutations {
                                     "BrokerHeartbeatManager",
                                     "markUnresponsive(entry.getKey(), stream.deadlineMs, brokers);",
                                     "lastProbeId++;")
-                            .withLikelySeed(12),
+                            .withLikelySeed(21),
                     inController(
                             "a leader change does not increment the leader epoch",
                             "E BROKEN",
@@ -175,7 +175,7 @@ final class ClusterMutations {
                                     "log-engine/src/main/java/dev/weir/log/recovery/LogScrubber.java",
                                     "? copy(part).filter(",
                                     "? copy(part).map(it -> buffer.duplicate()).filter(")
-                            .withLikelySeed(14),
+                            .withLikelySeed(37),
                     new Mutation(
                                     "recovery truncates a log at a corrupt batch",
                                     "I Q",
@@ -188,14 +188,14 @@ final class ClusterMutations {
                                             + "            throw new"
                                             + " LogException.CorruptLogException(\n"
                                             + "                    files.log(base),")
-                            .withLikelySeed(68),
+                            .withLikelySeed(139),
                     new Mutation(
                                     "a quarantined log is not replicated again",
                                     "H M",
                                     "replica-engine/src/main/java/dev/weir/replica/recovery/QuarantinePolicy.java",
                                     "return assignment.leaderId() != PartitionAssignment.NO_LEADER",
                                     "return assignment.leaderId() < PartitionAssignment.NO_LEADER")
-                            .withLikelySeed(68),
+                            .withLikelySeed(760),
                     inController(
                             "a wiped directory keeps its membership",
                             "Q",
@@ -208,7 +208,7 @@ final class ClusterMutations {
                                     "RegisterBrokerDecider",
                                     "if (state.isLedBy(nodeId)) {",
                                     "if (state.isLedBy(nodeId) && state.isr().isEmpty()) {")
-                            .withLikelySeed(8),
+                            .withLikelySeed(55),
                     inController(
                             "responds to a caller before the command is committed",
                             "R",
@@ -225,7 +225,7 @@ final class ClusterMutations {
                                     "return logEnd >= committedEnd || epochBefore(committedEnd) <"
                                             + " committed.uncleanEpoch();",
                                     "return logEnd >= 0 || epochBefore(committedEnd) < 0;")
-                            .withLikelySeed(65),
+                            .withLikelySeed(75),
                     inController(
                                     "an older copy of a directory keeps its membership",
                                     "Q A1",

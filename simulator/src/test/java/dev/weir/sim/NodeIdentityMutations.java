@@ -44,7 +44,7 @@ final class NodeIdentityMutations {
                                     GUARD,
                                     "if (liveness.hasSession) {",
                                     "if (elapsedMs < 0) {")
-                            .withLikelySeed(5),
+                            .withLikelySeed(11),
                     inController(
                                     "a duplicate of a node that cannot be probed waits forever",
                                     "H",
@@ -58,7 +58,7 @@ final class NodeIdentityMutations {
                                     GUARD,
                                     "return overlapMs >= takeoverDelayMs ?",
                                     "return elapsedMs >= 0 ?")
-                            .withLikelySeed(54),
+                            .withLikelySeed(29),
                     inController(
                             "any process at the address counts as the registered one",
                             "U",

@@ -87,7 +87,7 @@ final class ReassignmentMutations {
                                     TRANSITIONS,
                                     ".recovering(kept.stream().filter(before.recovering()::contains).toList())",
                                     "")
-                            .withLikelySeed(54),
+                            .withLikelySeed(18),
                     inController(
                             "a removed leader has no successor",
                             "K4",
@@ -130,21 +130,21 @@ final class ReassignmentMutations {
                                     "ReassignmentValidator",
                                     "return addedMayHaveRecords && !hasLiveOriginal",
                                     "return addedMayHaveRecords && original.isEmpty()")
-                            .withLikelySeed(7),
+                            .withLikelySeed(13),
                     inController(
                                     "a cancel drops added replicas that have all committed records",
                                     "K3 BROKEN",
                                     SCHEDULER,
                                     ".filter(node -> !mayHaveCommittedRecords(state, node))",
                                     ".filter(node -> !state.isLedBy(node))")
-                            .withLikelySeed(18),
+                            .withLikelySeed(11),
                     inController(
                                     "removing a replica does not raise the leader epoch",
                                     "Q T A1",
                                     SCHEDULER,
                                     "return removesReplicas &&",
                                     "return removesReplicas && state.replicas().isEmpty() &&")
-                            .withLikelySeed(22),
+                            .withLikelySeed(13),
                     inController(
                                     "decommissions a node that still has replicas",
                                     "K6",

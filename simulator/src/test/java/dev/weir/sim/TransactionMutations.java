@@ -89,7 +89,7 @@ final class TransactionMutations {
                                     "CoordinatorLog",
                                     "runAfter(RETRY_MS, () -> appendFrom(records, from));",
                                     "runAfter(RETRY_MS, () -> {});")
-                            .withLikelySeed(2),
+                            .withLikelySeed(28),
                     // KAFKA-9144.
                     inLog(
                                     "a producer with an open transaction expires",
@@ -209,7 +209,7 @@ final class TransactionMutations {
                                     "TransactionalIdCoordinator",
                                     "nowMs() + state.instance().timeoutMs()",
                                     "NEVER")
-                            .withLikelySeed(1),
+                            .withLikelySeed(21),
                     inTransaction(
                                     "a release names the leader epoch instead of the registration",
                                     "X1 H",
@@ -218,7 +218,7 @@ final class TransactionMutations {
                                             + " 0",
                                     "participant.registration.leaderEpoch() >"
                                             + " message.registration().leaderEpoch()")
-                            .withLikelySeed(6),
+                            .withLikelySeed(19),
                     inTransaction(
                                     "an initialization does not wait for earlier outcomes",
                                     "S",
@@ -232,7 +232,7 @@ final class TransactionMutations {
                                     "ReplicaStateSnapshot",
                                     "&& areTransactionsRecovered",
                                     "&& true")
-                            .withLikelySeed(21),
+                            .withLikelySeed(45),
                     inCoordinator(
                                     "participants receive outcomes that are not committed yet",
                                     "X1 X2 X4",
