@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// An owner is refused new groups before it has used up its share, so that its existing groups can
 /// still grow and replace their members. The memory that is released when a transaction commits has
 /// a separate limit of half the size, so that running applications can still commit. State that is
-/// loaded from the log is always counted, even above the limits.
+/// loaded from the log is always counted, even above the limits, but an owner's excess over its
+/// share does not count against the others.
 ///
 /// Not thread-safe, except for [#usedBytes] and [#limitBytes].
 public final class GroupMemoryBudget {
@@ -21,8 +22,8 @@ public final class GroupMemoryBudget {
     /// The name of this resource in a [ResourceUsage].
     public static final String RESOURCE = "consumer-groups";
 
-    private final FairShare lasting;
-    private final FairShare temporary;
+    private final FairShareWithExcess lasting;
+    private final FairShareWithExcess temporary;
     private volatile long usedBytes;
 
     /// Null after a change.
@@ -30,8 +31,8 @@ public final class GroupMemoryBudget {
 
     /// @param limitBytes the size above which no group may grow; at least 1
     public GroupMemoryBudget(long limitBytes) {
-        lasting = new FairShare(limitBytes);
-        temporary = new FairShare(Math.max(1, limitBytes / 2));
+        lasting = new FairShareWithExcess(limitBytes);
+        temporary = new FairShareWithExcess(Math.max(1, limitBytes / 2));
     }
 
     /// Returns the number of bytes in use, including those for open transactions.
@@ -41,25 +42,25 @@ public final class GroupMemoryBudget {
 
     /// Returns the limit, in bytes.
     public long limitBytes() {
-        return lasting.limit();
+        return lasting.total().limit();
     }
 
     /// Returns the usage and its largest owners, without the bytes for open transactions.
     public ResourceUsage usage() {
         if (usage == null) {
-            usage = ResourceUsage.of(RESOURCE, lasting);
+            usage = ResourceUsage.of(RESOURCE, lasting.total());
         }
         return usage;
     }
 
     /// Describes for an error message how much an owner holds. It must be sanitized.
     public String describe(ResourceOwner owner) {
-        var text = lasting.describe(owner, "bytes");
-        return temporary.usedBy(owner.withoutClientId()) == 0
+        var text = lasting.total().describe(owner, "bytes");
+        return temporary.total().usedBy(owner.withoutClientId()) == 0
                 ? text
                 : text
                         + "; for offsets in open transactions, "
-                        + temporary.describe(owner, "bytes");
+                        + temporary.total().describe(owner, "bytes");
     }
 
     /// Returns whether an owner may add this many bytes to a group. It may always add none.
@@ -78,12 +79,12 @@ public final class GroupMemoryBudget {
     void add(ResourceOwner owner, long bytes) {
         lasting.add(owner, bytes);
         usage = null;
-        usedBytes = lasting.used() + temporary.used();
+        usedBytes = lasting.total().used() + temporary.total().used();
     }
 
     /// Like [#add], for the bytes that are released when a transaction commits.
     void addTemporarily(ResourceOwner owner, long bytes) {
         temporary.add(owner, bytes);
-        usedBytes = lasting.used() + temporary.used();
+        usedBytes = lasting.total().used() + temporary.total().used();
     }
 }

@@ -113,6 +113,26 @@ class GroupOwnersTest {
         assertThat(send(ANNA, Request.OFFSET_COMMIT, "one-more-group")).isTrue();
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void takeoverOfOtherCoordinatorsBlocksOnlyTheUserThatIsAboveItsShare(Request request) {
+        memory = new GroupMemoryBudget(3 * LIMIT_BYTES);
+        groups.failOver(memory);
+        fill(HEAVY, Request.OFFSET_COMMIT);
+        assertThat(commit(ANNA, "anna", 0, "")).isTrue();
+
+        failOver();
+
+        assertThat(usedBy(HEAVY)).isGreaterThan(2 * LIMIT_BYTES);
+        assertThat(send(ANNA, request, "anna-new")).isTrue();
+        assertThat(commit(ANNA, "anna", 1, LARGE_METADATA)).isTrue();
+        assertThat(send(HEAVY, request, "one-more-group")).isFalse();
+        assertThat(commit(HEAVY, "group-0", 1, "")).isFalse();
+        assertThat(send(HEAVY, Request.OFFSET_COMMIT, "group-0")).isTrue();
+        groups.shard.close();
+        assertThat(memory.usedBytes()).isZero();
+    }
+
     @Test
     void userPaysForWhatItAddsToAnotherUsersGroup() {
         assertThat(commit(ANNA, "shared", 99, "")).isTrue();
@@ -267,9 +287,10 @@ class GroupOwnersTest {
 
     private void fill(ResourceOwner owner, Request request) {
         for (int i = 0; send(owner, request, "group-" + i); i++) {
-            assertThat(i).isLessThan(1_000);
+            assertThat(i).isLessThan(3_000);
         }
-        assertThat(memory.usedBytes()).isBetween(LIMIT_BYTES * 6 / 10, LIMIT_BYTES * 3 / 4);
+        assertThat(memory.usedBytes())
+                .isBetween(memory.limitBytes() * 6 / 10, memory.limitBytes() * 3 / 4);
     }
 
     private void growUntilRejected(ResourceOwner owner, String group) {

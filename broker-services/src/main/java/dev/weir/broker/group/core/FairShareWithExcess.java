@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.core;
+
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/// A [FairShare] for state that a node must also accept without admitting it.
+///
+/// A node that takes over from other coordinators loads all their groups. An owner that had used
+/// its share on each of them then holds more than the whole limit, which would leave nothing for
+/// anybody. The amount beyond an owner's share is its *excess*. It counts against that owner only,
+/// and is the first to be released.
+///
+/// Amounts are in bytes. Not thread-safe.
+final class FairShareWithExcess {
+
+    private final FairShare total;
+    private final FairShare withoutExcess;
+    private final Map<ResourceOwner, Long> excess = new HashMap<>();
+
+    /// @param limitBytes at least 1
+    FairShareWithExcess(long limitBytes) {
+        total = new FairShare(limitBytes);
+        withoutExcess = new FairShare(limitBytes);
+    }
+
+    /// Returns the amounts including the excess, for reports. The caller must not change them.
+    FairShare total() {
+        return total;
+    }
+
+    /// See [FairShare#admits].
+    boolean admits(ResourceOwner owner, long growthBytes) {
+        return growthBytes <= 0 || withoutExcess.admits(owner, growthBytes + excessOf(owner));
+    }
+
+    /// See [FairShare#admitsNewItem].
+    boolean admitsNewItem(ResourceOwner owner, long sizeBytes) {
+        return withoutExcess.admitsNewItem(owner, sizeBytes + excessOf(owner));
+    }
+
+    private long excessOf(ResourceOwner owner) {
+        return excess.getOrDefault(owner, 0L);
+    }
+
+    /// @param bytes negative to release
+    void add(ResourceOwner owner, long bytes) {
+        total.add(owner, bytes);
+        long excessBytes =
+                bytes < 0
+                        ? Math.max(bytes, -excessOf(owner))
+                        : withoutExcess.admits(owner, bytes) ? 0 : bytes;
+        withoutExcess.add(owner, bytes - excessBytes);
+        if (excessBytes != 0) {
+            excess.merge(
+                    owner,
+                    excessBytes,
+                    (before, more) -> before + more == 0 ? null : before + more);
+        }
+    }
+}
