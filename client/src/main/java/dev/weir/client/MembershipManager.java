@@ -26,9 +26,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +57,8 @@ final class MembershipManager {
 
     private static final Logger LOG = LoggerFactory.getLogger(MembershipManager.class);
 
+    private static final int MAX_ABANDONED_STREAMS = 4;
+
     private final ConsumerConfig config;
     private final NodeConnections nodes;
     private final Duration commitTimeout;
@@ -67,6 +71,12 @@ final class MembershipManager {
 
     @GuardedBy("this")
     private @Nullable JoinStream call;
+
+    /// The streams that the member has given up since its last assignment, the oldest first. The
+    /// coordinator removes a member soon after its stream ends, and a node that seems unresponsive
+    /// may only be slow. These streams therefore stay open until another one has taken over.
+    @GuardedBy("this")
+    private final Queue<JoinStream> abandoned = new ArrayDeque<>();
 
     private volatile boolean isChanged;
     private volatile boolean isClosed;
@@ -198,6 +208,10 @@ final class MembershipManager {
             for (var effect : event.on(member, System.nanoTime())) {
                 perform(effect, completions);
             }
+            int keptCount = member.isRejoining() ? MAX_ABANDONED_STREAMS : 0;
+            while (abandoned.size() > keptCount) {
+                abandoned.remove().cancel();
+            }
         }
         completions.forEach(Runnable::run);
     }
@@ -260,7 +274,8 @@ final class MembershipManager {
     private void abandonStream() {
         if (call != null) {
             nodes.rotateFrom(call.node);
-            call.cancel();
+            abandoned.add(call);
+            call = null;
         }
     }
 

@@ -50,6 +50,9 @@ final class FakeGroupCoordinator extends GroupServiceGrpc.GroupServiceImplBase {
     /// The error with which every join is rejected, or `null` to accept joins.
     volatile com.google.rpc.Status rejection;
 
+    /// The number of open streams when the last join arrived, including its own.
+    volatile int streamCountAtLastJoin;
+
     /// The topic whose partitions are assigned.
     volatile String topic = "t";
 
@@ -75,6 +78,10 @@ final class FakeGroupCoordinator extends GroupServiceGrpc.GroupServiceImplBase {
     /// Returns the ID of the current member, or an empty string if there is none.
     String memberId() {
         return memberId;
+    }
+
+    int streamCount() {
+        return streams.size();
     }
 
     /// Breaks all streams. The member can reconnect with its member ID.
@@ -132,6 +139,7 @@ final class FakeGroupCoordinator extends GroupServiceGrpc.GroupServiceImplBase {
         }
 
         private void onJoin(MemberJoin join) {
+            streamCountAtLastJoin = streams.size();
             joins.add(join);
             if (rejection != null) {
                 end(StatusProto.toStatusRuntimeException(rejection));

@@ -84,6 +84,7 @@ final class FakeNode implements AutoCloseable {
 
     volatile int leaderEpoch;
     volatile boolean hasLeader = true;
+    volatile boolean ignoresProbes;
     final AtomicInteger describeCalls = new AtomicInteger();
     final AtomicInteger serverInfoCalls = new AtomicInteger();
     final Queue<String> describedNames = new ConcurrentLinkedQueue<>();
@@ -197,6 +198,9 @@ final class FakeNode implements AutoCloseable {
         public void getServerInfo(
                 GetServerInfoRequest request, StreamObserver<GetServerInfoResponse> observer) {
             serverInfoCalls.incrementAndGet();
+            if (ignoresProbes) {
+                return;
+            }
             observer.onNext(
                     GetServerInfoResponse.newBuilder()
                             .setClusterId("fake")

@@ -104,6 +104,23 @@ class UnresponsiveLeaderTest {
         }
     }
 
+    /// A coordinator removes a member that has no stream for half a second, and a login at another
+    /// node can take longer than that.
+    @Test
+    void memberKeepsItsStreamToASlowNodeUntilItHasRejoined() {
+        try (var other = WeirClient.connect(leader.address() + "," + bootstrapNode.address());
+                var consumer = other.consumer(ConsumerConfig.of("g", "t"))) {
+            await(() -> group.received.contains("1"));
+
+            leader.ignoresProbes = true;
+            await(() -> group.joins.size() == 2);
+
+            assertThat(group.streamCountAtLastJoin).isEqualTo(2);
+            await(() -> group.streamCount() == 1);
+            assertThat(consumer.poll(Duration.ZERO)).isEmpty();
+        }
+    }
+
     @Test
     void memberRejoinsThroughAnotherNodeWithSameId() {
         var config =

@@ -229,6 +229,11 @@ public final class GroupMemberCore<C> {
         return rejection;
     }
 
+    /// Returns whether the member has no working stream, and is trying to resume its membership.
+    public boolean isRejoining() {
+        return !isJoined && !memberId.isEmpty() && canJoin();
+    }
+
     /// Returns the assignment changes since the last call, which the consumer must apply. If
     /// partitions are revoked, it must then call [#onPartitionsReleased].
     public AssignmentChange pollChange() {

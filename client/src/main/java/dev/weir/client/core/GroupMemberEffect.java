@@ -18,7 +18,8 @@ public sealed interface GroupMemberEffect<C> {
     /// @param memberId the current member ID, or empty to join as a new member
     record OpenStream<C>(long streamId, String memberId) implements GroupMemberEffect<C> {}
 
-    /// Cancels a stream whose node is unresponsive. The next stream must use another node.
+    /// Gives up a stream whose node is unresponsive. The next stream must use another node. The
+    /// stream should stay open while [GroupMemberCore#isRejoining].
     record AbandonStream<C>() implements GroupMemberEffect<C> {}
 
     /// Checks whether the node of the idle current stream still responds. The result is reported to
