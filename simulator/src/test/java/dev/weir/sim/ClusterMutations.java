@@ -213,9 +213,9 @@ final class ClusterMutations {
                             "responds to a caller before the command is committed",
                             "R",
                             "ActiveController",
-                            "pending.propose(batch, encoded.length, new"
-                                    + " PendingProposals.DeferredReply.Commit(id, result));",
-                            "pending.propose(batch, encoded.length);\n"
+                            "pending.propose(batch, encoded.length, List.of(new"
+                                    + " PendingProposals.DeferredReply.Commit(id, result)));",
+                            "pending.propose(batch, encoded.length, List.of());\n"
                                     + "effects.add(new Reply(id, new CommandOutcome.Committed("
                                     + "result, applied.offset() + 1)));"),
                     inReplica(

@@ -7,6 +7,7 @@ import dev.weir.metadata.controller.core.CommandOutcome.NotController;
 import dev.weir.metadata.controller.core.CommandOutcome.Rejected;
 import dev.weir.metadata.controller.core.CommandOutcome.Unknown;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
+import dev.weir.metadata.controller.core.ControllerCommand.AlterPartition;
 import dev.weir.metadata.controller.core.ControllerEffect.Activated;
 import dev.weir.metadata.controller.core.ControllerEffect.Deactivated;
 import dev.weir.metadata.controller.core.ControllerEffect.Propose;
@@ -80,6 +81,10 @@ public final class ActiveController {
 
     private static final CommandOutcome LEADERSHIP_LOST =
             new Unknown("the controller lost leadership while the change was being committed");
+
+    /// The number of proposals in flight from which ISR changes wait, and then share a batch. When
+    /// a node restarts, every partition changes its ISR, and each batch is work for all nodes.
+    static final int MAX_PROPOSALS_FOR_ISR_CHANGES = 16;
 
     private final ControllerSettings settings;
     private final ConfigValidator configValidator;
@@ -228,7 +233,7 @@ public final class ActiveController {
         if (phase instanceof Phase.Active(var term, var pending)
                 && pending.hasCapacity()
                 && balancer.isDue(pending.image(), nowMs)) {
-            propose(balancer.tick(context(pending), nowMs), term, pending, effects);
+            propose(balancer.tick(context(pending), nowMs), List.of(), term, pending, effects);
         }
     }
 
@@ -353,7 +358,7 @@ public final class ActiveController {
             case Phase.Standby _ -> effects.add(new Reply(command.commandId(), NOT_CONTROLLER));
             case Phase.Activating _, Phase.Waiting _ -> enqueue(command, effects);
             case Phase.Active(var term, var pending) -> {
-                if (waiting.isEmpty() && pending.hasCapacity()) {
+                if (waiting.isEmpty() && hasCapacityFor(command, pending)) {
                     decide(command, term, pending, effects);
                 } else {
                     enqueue(command, effects);
@@ -376,9 +381,49 @@ public final class ActiveController {
     private void decideWaiting(List<ControllerEffect> effects) {
         while (phase instanceof Phase.Active(var term, var pending)
                 && !waiting.isEmpty()
-                && pending.hasCapacity()) {
-            decide(waiting.remove(), term, pending, effects);
+                && hasCapacityFor(waiting.element(), pending)) {
+            if (waiting.element().command() instanceof AlterPartition
+                    && pending.inFlightCount() == MAX_PROPOSALS_FOR_ISR_CHANGES - 1) {
+                decideWaitingIsrChanges(term, pending, effects);
+            } else {
+                decide(waiting.remove(), term, pending, effects);
+            }
         }
+    }
+
+    private static boolean hasCapacityFor(CommandReceived received, PendingProposals pending) {
+        return pending.hasCapacity()
+                && !(received.command() instanceof AlterPartition
+                        && pending.inFlightCount() >= MAX_PROPOSALS_FOR_ISR_CHANGES);
+    }
+
+    /// Proposes the ISR changes at the head of the queue as one batch. They are all decided on the
+    /// same image, so the batch ends before a second change of a partition.
+    private void decideWaitingIsrChanges(
+            long term, PendingProposals pending, List<ControllerEffect> effects) {
+        var context = context(pending);
+        var partitions = new TreeSet<TopicIdPartition>();
+        var records = new ArrayList<MetadataRecord>();
+        var replies = new ArrayList<PendingProposals.DeferredReply>();
+        while (records.size() < ControllerMaintenance.MAX_RECORDS
+                && waiting.peek() instanceof CommandReceived(var id, AlterPartition change)
+                && partitions.add(change.partition())) {
+            waiting.remove();
+            switch (CommandDispatcher.decide(change, context)) {
+                case ControllerDecision.Reject(var rejection) ->
+                        reply(
+                                id,
+                                new PendingProposals.DeferredReply.Reject(id, rejection),
+                                pending,
+                                effects);
+                case ControllerDecision.Accept(var changed, var result) -> {
+                    records.addAll(changed);
+                    replies.add(new PendingProposals.DeferredReply.Commit(id, result));
+                }
+            }
+        }
+        propose(records, replies, term, pending, effects);
+        markChanged(records);
     }
 
     private void decide(
@@ -435,7 +480,7 @@ public final class ActiveController {
                     pending.propose(
                             batch,
                             encoded.length,
-                            new PendingProposals.DeferredReply.Commit(id, result));
+                            List.of(new PendingProposals.DeferredReply.Commit(id, result)));
                     effects.add(new Propose(term, batch, encoded));
                     markChanged(records);
                 }
@@ -494,14 +539,17 @@ public final class ActiveController {
             if (records.isEmpty()) {
                 return;
             }
-            propose(records, term, pending, effects);
+            propose(records, List.of(), term, pending, effects);
             markChanged(records);
         }
     }
 
-    /// Proposes records that do not belong to a command.
+    /// Proposes records that have no author and are known to fit a batch.
+    ///
+    /// @param replies the responses to send when the batch has been applied
     private static void propose(
             List<MetadataRecord> records,
+            List<PendingProposals.DeferredReply> replies,
             long term,
             PendingProposals pending,
             List<ControllerEffect> effects) {
@@ -513,11 +561,11 @@ public final class ActiveController {
         if (encoded.length > MetadataBatch.MAX_BYTES) {
             throw new IllegalStateException(
                     records.size()
-                            + " maintenance records need "
+                            + " records need "
                             + encoded.length
                             + " bytes, which exceeds the maximum size of a metadata batch");
         }
-        pending.propose(batch, encoded.length);
+        pending.propose(batch, encoded.length, replies);
         effects.add(new Propose(term, batch, encoded));
     }
 

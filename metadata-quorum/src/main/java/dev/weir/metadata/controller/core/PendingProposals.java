@@ -48,7 +48,7 @@ final class PendingProposals {
 
     /// A batch that is proposed but not yet applied.
     ///
-    /// @param proposers the response to the command that produced the batch, if any
+    /// @param proposers the responses to the commands that produced the batch, if any
     /// @param attached the responses to commands that wrote nothing, but were decided on an image
     ///   that includes the batch
     private record InFlight(
@@ -79,6 +79,10 @@ final class PendingProposals {
         return activationId;
     }
 
+    int inFlightCount() {
+        return inFlight.size();
+    }
+
     /// Returns whether the in-flight limits allow another batch of the maximum size.
     boolean hasCapacity() {
         return inFlight.size() < settings.maxInFlightBatches()
@@ -93,12 +97,12 @@ final class PendingProposals {
     }
 
     /// Marks `batch` as in flight and applies it to the pending image.
-    void propose(MetadataBatch batch, int encodedBytes, DeferredReply... proposers) {
+    void propose(MetadataBatch batch, int encodedBytes, List<DeferredReply> proposers) {
         image = image.with(batch.records());
         lastSeq = batch.seq();
         inFlightBytes += encodedBytes;
         inFlight.add(
-                new InFlight(batch.seq(), encodedBytes, List.of(proposers), new ArrayList<>()));
+                new InFlight(batch.seq(), encodedBytes, List.copyOf(proposers), new ArrayList<>()));
     }
 
     /// Defers `reply` until the latest proposal has been applied.
