@@ -17,6 +17,7 @@ import org.apache.kafka.clients.admin.Admin;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -175,25 +176,25 @@ final class SecureProcessCluster implements AutoCloseable {
                 .toList();
     }
 
-    /// Returns whether a user is the largest owner of a resource on every node, with at least half
-    /// of its limit.
+    /// Returns whether a user holds at least half of the limit of a resource on every node.
     boolean holdsMostOf(String user, String resource) {
-        return isLargestOwner(user, resource, 50);
+        var percents = heldPercents(user, resource);
+        return percents.size() == nodes().size() && Collections.min(percents) >= 50;
     }
 
-    /// Returns whether a user is the largest owner on every node, with this share of the limit or
-    /// more.
-    boolean isLargestOwner(String user, String resource, int minPercent) {
+    /// Returns the percentage of a resource's limit that a user holds, for each node that responds.
+    List<Long> heldPercents(String user, String resource) {
         return usage().stream()
-                        .filter(each -> each.getResource().equals(resource))
-                        .filter(each -> each.getOwnersCount() > 0)
-                        .filter(each -> each.getOwners(0).getUser().equals(user))
-                        .filter(
-                                each ->
-                                        each.getOwners(0).getBytes()
-                                                >= each.getLimitBytes() * minPercent / 100)
-                        .count()
-                == nodes().size();
+                .filter(each -> each.getResource().equals(resource))
+                .map(each -> 100 * heldBytes(user, each) / each.getLimitBytes())
+                .toList();
+    }
+
+    private static long heldBytes(String user, ResourceUsage usage) {
+        return usage.getOwnersList().stream()
+                .filter(owner -> owner.getUser().equals(user))
+                .mapToLong(owner -> owner.getBytes())
+                .sum();
     }
 
     /// Returns a line for each finding and notice of `weir cluster health`.

@@ -176,7 +176,7 @@ final class StateLoads {
     Load kafkaTransactionalIds() {
         return new Load(
                 "transactional ids, Kafka",
-                4,
+                8,
                 2,
                 Set.of("COORDINATOR_LOAD_IN_PROGRESS", "COORDINATOR_NOT_AVAILABLE"),
                 (worker, size) -> {

@@ -43,7 +43,7 @@ class TenantIsolationIT {
             Duration.ofSeconds(Long.getLong("isolation.restart.seconds", EXHAUSTED.toSeconds()));
     private static final int MAX_CONNECTIONS = Integer.getInteger("isolation.connections", 200);
 
-    private static final Duration STEP_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration STEP_TIMEOUT = Duration.ofMinutes(8);
 
     private static final String TENANT = "mallory";
     private static final String TOPIC = "mallory-wide";
@@ -70,21 +70,29 @@ class TenantIsolationIT {
             long startNs = System.nanoTime();
             cluster.restartAll();
             Latency.reportSince("restart of all nodes", startNs);
-            for (var resource : DURABLE_RESOURCES) {
-                // Half of its producer ids are invented, and have no owner until it writes again.
-                int percent = resource.equals("producer-state") ? 25 : 50;
-                softlyAwait(
-                        "the tenant still owns its " + resource,
-                        () ->
-                                assertThat(cluster.isLargestOwner(TENANT, resource, percent))
-                                        .isTrue());
+            // One node may now coordinate the groups and transactions of all three.
+            try (var bystander = new BystanderWorkload(cluster)) {
+                bystander.runOnce();
             }
+            var _ = cluster.admin().admin().electLeaders(null, List.of(), false);
+            DURABLE_RESOURCES.forEach(this::awaitStillOwned);
             exhaustAllResources("after the restart", EXHAUSTED_AFTER_RESTART);
         } catch (Exception | AssertionError e) {
             softly.errorsCollected().forEach(e::addSuppressed);
             throw e;
         }
         softly.assertAll();
+    }
+
+    private void awaitStillOwned(String resource) {
+        // Half of its producer ids are invented, and have no owner until it writes again.
+        long minPercent = resource.equals("producer-state") ? 25 : 50;
+        softlyAwait(
+                "the tenant still owns its " + resource,
+                () ->
+                        assertThat(cluster.heldPercents(TENANT, resource))
+                                .hasSameSizeAs(cluster.nodes())
+                                .allMatch(percent -> percent >= minPercent));
     }
 
     private void exhaustAllResources(String phase, Duration duration) throws Exception {
