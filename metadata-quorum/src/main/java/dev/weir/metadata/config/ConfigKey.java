@@ -26,6 +26,9 @@ public record ConfigKey(
 
     private static final int MAX_TEXT_LENGTH = 4_096;
 
+    /// The length of the longest `long`. A value is stored as given, including leading zeros.
+    private static final int MAX_NUMBER_LENGTH = 20;
+
     /// A level at which a value can be set, in order of decreasing precedence.
     public enum Level {
         /// One topic.
@@ -89,7 +92,7 @@ public record ConfigKey(
             case Type.WholeNumber(var min, var max) -> {
                 try {
                     var value = Long.parseLong(text);
-                    yield min <= value && value <= max;
+                    yield text.length() <= MAX_NUMBER_LENGTH && min <= value && value <= max;
                 } catch (NumberFormatException _) {
                     yield false;
                 }

@@ -57,6 +57,14 @@ class ConfigKeysTest {
     }
 
     @Test
+    void rejectsANumberThatIsPaddedBeyondTheLengthOfALong() {
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "retention.ms", "0".repeat(19) + "1"))
+                .isEmpty();
+        assertThat(ConfigKeys.validate(TOPIC_SCOPE, "retention.ms", "0".repeat(20) + "1"))
+                .isPresent();
+    }
+
+    @Test
     void rejectsKeyAtUnsupportedLevel() {
         assertThat(ConfigKeys.validate(new ConfigScope.Broker(1), "durability", "fsync"))
                 .isPresent();

@@ -8,10 +8,14 @@ final class CommandDispatcher {
     private CommandDispatcher() {}
 
     static ControllerDecision decide(ControllerCommand command, DecisionContext context) {
+        return TopicConfigShareValidator.validate(route(command, context), context);
+    }
+
+    private static ControllerDecision route(ControllerCommand command, DecisionContext context) {
         return switch (command) {
             case ControllerCommand.Attributed(ControllerCommand.AlterReassignments alter, var by) ->
                     AlterReassignmentsDecider.decide(alter, by.isAuthenticatedUser(), context);
-            case ControllerCommand.Attributed(var inner, _) -> decide(inner, context);
+            case ControllerCommand.Attributed(var inner, _) -> route(inner, context);
             case ControllerCommand.CreateTopic create -> CreateTopicDecider.decide(create, context);
             case ControllerCommand.DeleteTopic delete -> DeleteTopicDecider.decide(delete, context);
             case ControllerCommand.AlterTopic alter -> AlterTopicDecider.decide(alter, context);

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
+import dev.weir.metadata.common.ConfigScope;
+import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.MetadataRecord;
+
+import java.util.List;
+import java.util.Optional;
+
+/// Rejects topic configuration that would give one owner more than its [FairShare] of the memory
+/// for it. Every node keeps the configuration of all topics, including those that it does not host.
+///
+/// The owner of a topic pays for its configuration. The topics that no user owns have one common
+/// share, and internal topics are never rejected.
+final class TopicConfigShareValidator {
+
+    /// The heap for one entry, without the characters of its value.
+    private static final int ENTRY_BYTES = 160;
+
+    /// The limit is this much for each replica that a broker may host, and so follows the heap.
+    private static final int LIMIT_BYTES_PER_REPLICA = 2 << 10;
+
+    private static final int MIN_LIMIT_BYTES = 1 << 20;
+
+    private TopicConfigShareValidator() {}
+
+    /// Returns `decision`, or a rejection if the configuration in its records does not fit.
+    static ControllerDecision validate(ControllerDecision decision, DecisionContext context) {
+        return decision instanceof ControllerDecision.Accept(var records, _)
+                ? validate(records, context).orElse(decision)
+                : decision;
+    }
+
+    private static Optional<ControllerDecision> validate(
+            List<MetadataRecord> records, DecisionContext context) {
+        for (var record : records) {
+            // A command configures only one topic.
+            if (record instanceof ConfigSet(ConfigScope.Topic(var topicId), _, _)) {
+                var after = context.image().with(records);
+                return validate(after.topics().topic(topicId).orElseThrow(), after, context);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static Optional<ControllerDecision> validate(
+            TopicImage topic, ClusterImage after, DecisionContext context) {
+        var before = context.image();
+        long growthBytes = heapBytes(topic, after) - heapBytes(topic, before);
+        if (growthBytes <= 0 || TopicNameValidator.isInternal(topic.name())) {
+            return Optional.empty();
+        }
+        long limitBytes =
+                (long) context.settings().maxReplicasPerBroker() * LIMIT_BYTES_PER_REPLICA;
+        var share = new FairShare(Math.max(MIN_LIMIT_BYTES, limitBytes));
+        before.topics().all().forEach(each -> share.add(payer(each), heapBytes(each, before)));
+        if (share.admits(payer(topic), growthBytes)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                ControllerDecision.reject(
+                        CommandRejection.Code.INVALID_CONFIG,
+                        "%d more bytes of topic configuration do not fit into memory: %s; remove unused topics or configuration keys"
+                                .formatted(growthBytes, share.describe(payer(topic), "bytes"))));
+    }
+
+    private static ResourceOwner payer(TopicImage topic) {
+        var owner = topic.owner();
+        return owner.kind() == ResourceOwner.Kind.USER ? owner : ResourceOwner.UNKNOWN;
+    }
+
+    private static long heapBytes(TopicImage topic, ClusterImage image) {
+        long bytes = 0;
+        for (var value : image.configs().of(new ConfigScope.Topic(topic.topicId())).values()) {
+            bytes += ENTRY_BYTES + value.length();
+        }
+        return bytes;
+    }
+}
