@@ -28,6 +28,7 @@ import dev.weir.broker.limits.NodeProbes;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.RequestScheduler;
 import dev.weir.broker.limits.ResourceUsageRegistry;
+import dev.weir.broker.limits.SegmentMemory;
 import dev.weir.broker.limits.TopicMemory;
 import dev.weir.broker.logging.Logging;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
@@ -539,6 +540,12 @@ public final class BrokerNode implements AutoCloseable {
         int maxReplicas = MemoryLimits.of(config).maxReplicas();
         resourceUsage.register(
                 () -> TopicMemory.usage(metadata.image().topics(), config.nodeId(), maxReplicas));
+        resourceUsage.register(
+                () ->
+                        SegmentMemory.usage(
+                                data.partitions().all(),
+                                metadata.image().topics(),
+                                MemoryLimits.segmentBytes()));
         var identity =
                 new ServerIdentity(
                         config.clusterId(),

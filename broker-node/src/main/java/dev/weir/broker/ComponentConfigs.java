@@ -82,7 +82,9 @@ final class ComponentConfigs {
                 PartitionContext.MAX_BATCH_BYTES,
                 config.get(BrokerConfigKey.REPLICA_LAG_TIME_MAX_MS),
                 config.get(BrokerConfigKey.LOG_RETENTION_CHECK_INTERVAL_MS),
-                LogDirectoryConfig.DEFAULT.withMaxOpenFiles(DESCRIPTORS.logFiles()),
+                LogDirectoryConfig.DEFAULT
+                        .withMaxOpenFiles(DESCRIPTORS.logFiles())
+                        .withMaxSegmentHeapBytes(MemoryLimits.segmentBytes()),
                 new DirectoryScrubber.Rate(
                         config.get(BrokerConfigKey.LOG_SCRUB_BYTES_PER_SECOND),
                         config.get(BrokerConfigKey.LOG_SCRUB_INTERVAL_MS)));

@@ -39,6 +39,7 @@ record MemoryLimits(long heapBytes, long unitBytes) {
 
     private static final int TRANSACTIONS_DIVISOR = 8;
     private static final int PRODUCER_STATE_DIVISOR = 16;
+    private static final int SEGMENTS_DIVISOR = 32;
     private static final int NODE_DIVISOR = 8;
     private static final long MIN_NODE_BYTES = 12 << 20;
     private static final int LARGEST_REQUEST_DIVISOR = 12;
@@ -55,7 +56,7 @@ record MemoryLimits(long heapBytes, long unitBytes) {
 
     /// The uses of a node's memory.
     enum Share {
-        /// Memory that has no owner, such as caches and the connections before their login.
+        /// The node's own memory, such as caches, log segments and connections before their login.
         NODE,
         /// Including the pending offsets of transactions, which may add half.
         GROUPS,
@@ -92,6 +93,12 @@ record MemoryLimits(long heapBytes, long unitBytes) {
     /// Creates the limit for the producer state of all replicas: a sixteenth of the heap.
     static ProducerStateBudget forProducerState() {
         return new ProducerStateBudget(Runtime.getRuntime().maxMemory() / PRODUCER_STATE_DIVISOR);
+    }
+
+    /// Returns the limit for log segments. Their indexes get the same amount again. Both are part
+    /// of [Share#NODE].
+    static long segmentBytes() {
+        return Runtime.getRuntime().maxMemory() / SEGMENTS_DIVISOR;
     }
 
     /// Returns the limit for the transactional ids of one partition of `__transaction_state`. All

@@ -26,9 +26,6 @@ final class ActiveSegmentFactory {
     }
 
     static boolean hasCapacity(LogSegment active, int bytes, LogConfig config, long nowMs) {
-        if (active.isSealed()) {
-            return false;
-        }
         return active.sizeBytes() == 0
                 || (active.sizeBytes() + (long) bytes <= config.segmentBytes()
                         && nowMs - active.createdMs() < config.segmentMs());

@@ -124,7 +124,8 @@ final class LogCleanupPlanner {
                 || active.isSealed()
                 || active.sizeBytes() == 0
                 || !lifecycle.isWritable()
-                || !isOverdue(active, nowMs)) {
+                || !isOverdue(active, nowMs)
+                || !log.mayRoll()) {
             return false;
         }
         log.sealActiveSegment();

@@ -18,6 +18,7 @@ import dev.weir.log.recovery.QuarantinedLogs;
 import dev.weir.log.salvage.LogRebuilder;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.log.salvage.SalvageableLog;
+import dev.weir.log.segment.IndexMemoryLimit;
 import dev.weir.log.segment.MmapBudget;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.PreallocationBudget;
@@ -72,6 +73,7 @@ public final class LogDirectory implements AutoCloseable {
     private final LongSupplier nonces;
     private final Disk.Lock directoryLock;
     private final SegmentContext context;
+    private final SegmentCountLimit segmentCount;
     private final OffsetCheckpoint recoveryPointFile;
     private final Journal journal;
     private volatile boolean unverified;
@@ -104,6 +106,7 @@ public final class LogDirectory implements AutoCloseable {
         this.config = config;
         this.background = background;
         this.nonces = nonces;
+        this.segmentCount = new SegmentCountLimit(config.maxSegmentHeapBytes());
         this.directoryLock = disk.lock(path);
         try {
             this.directoryId = LogDirectoryIdentity.require(disk, path).directoryId();
@@ -120,6 +123,7 @@ public final class LogDirectory implements AutoCloseable {
                         disk,
                         new MmapBudget(config.maxMappings(), config.maxMappedBytes(), background),
                         new PreallocationBudget(config.maxPreallocatedBytes()),
+                        new IndexMemoryLimit(config.maxSegmentHeapBytes(), background),
                         background,
                         new ReadBufferPool(),
                         config.journal().maxEntryBytes());
@@ -647,6 +651,10 @@ public final class LogDirectory implements AutoCloseable {
     PartitionFiles files(TopicIdPartition partition) {
         return new PartitionFiles(
                 context, path.resolve(partition.directoryName()), partition, directoryId, nonces);
+    }
+
+    SegmentCountLimit segmentCount() {
+        return segmentCount;
     }
 
     LogDirectoryConfig config() {

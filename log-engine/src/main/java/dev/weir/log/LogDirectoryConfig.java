@@ -3,8 +3,8 @@ package dev.weir.log;
 
 import dev.weir.log.journal.JournalConfig;
 
-/// The resource limits of one data directory: preallocated space, memory mappings, open files and
-/// the journal.
+/// The resource limits of one data directory: preallocated space, memory mappings, open files, heap
+/// and the journal.
 ///
 /// @param maxPreallocatedBytes the maximum space preallocated for the active segments of all logs
 /// @param maxMappings the maximum number of memory mappings, which count towards `vm.max_map_count`
@@ -14,6 +14,8 @@ import dev.weir.log.journal.JournalConfig;
 /// @param initialStepBytes the size of the first preallocation step of a segment file; the step
 ///   doubles up to [#maxStepBytes]
 /// @param maxStepBytes the size of the largest preallocation step
+/// @param maxSegmentHeapBytes the heap for segments (see [SegmentCountLimit]), and the same amount
+///   again for their indexes (see [dev.weir.log.segment.IndexMemoryLimit])
 /// @param journal the sizes of the write-ahead journal
 public record LogDirectoryConfig(
         long maxPreallocatedBytes,
@@ -22,13 +24,23 @@ public record LogDirectoryConfig(
         int maxOpenFiles,
         int initialStepBytes,
         int maxStepBytes,
+        long maxSegmentHeapBytes,
         JournalConfig journal) {
+
+    private static final long DEFAULT_SEGMENT_HEAP_BYTES = 16 << 20;
 
     /// 1 GiB of preallocated space, 8,192 mappings, 4 GiB of mapped sealed segments, 1,024 open
     /// files, and steps from 64 KiB to 2 MiB. Larger steps cost more than they save (ADR 0012).
     public static final LogDirectoryConfig DEFAULT =
             new LogDirectoryConfig(
-                    1L << 30, 8_192, 4L << 30, 1_024, 64 << 10, 2 << 20, JournalConfig.DEFAULT);
+                    1L << 30,
+                    8_192,
+                    4L << 30,
+                    1_024,
+                    64 << 10,
+                    2 << 20,
+                    DEFAULT_SEGMENT_HEAP_BYTES,
+                    JournalConfig.DEFAULT);
 
     /// Creates the limits of a directory without a journal.
     public LogDirectoryConfig(
@@ -45,6 +57,7 @@ public record LogDirectoryConfig(
                 maxOpenFiles,
                 initialStepBytes,
                 maxStepBytes,
+                DEFAULT_SEGMENT_HEAP_BYTES,
                 JournalConfig.DISABLED);
     }
 
@@ -68,7 +81,7 @@ public record LogDirectoryConfig(
     }
 
     /// Returns the limits for each of several directories that share the process-wide limits on
-    /// mappings and open files equally.
+    /// mappings, open files and heap equally.
     public LogDirectoryConfig dividedAmong(int directories) {
         return new LogDirectoryConfig(
                 maxPreallocatedBytes,
@@ -77,6 +90,7 @@ public record LogDirectoryConfig(
                 Math.max(1, maxOpenFiles / directories),
                 initialStepBytes,
                 maxStepBytes,
+                maxSegmentHeapBytes / directories,
                 journal);
     }
 
@@ -89,6 +103,7 @@ public record LogDirectoryConfig(
                 maxOpenFiles,
                 initialStepBytes,
                 maxStepBytes,
+                maxSegmentHeapBytes,
                 newJournal);
     }
 
@@ -101,6 +116,20 @@ public record LogDirectoryConfig(
                 files,
                 initialStepBytes,
                 maxStepBytes,
+                maxSegmentHeapBytes,
+                journal);
+    }
+
+    /// Returns a copy with a different [#maxSegmentHeapBytes].
+    public LogDirectoryConfig withMaxSegmentHeapBytes(long bytes) {
+        return new LogDirectoryConfig(
+                maxPreallocatedBytes,
+                maxMappings,
+                maxMappedBytes,
+                maxOpenFiles,
+                initialStepBytes,
+                maxStepBytes,
+                bytes,
                 journal);
     }
 }

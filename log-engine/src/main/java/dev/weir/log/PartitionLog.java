@@ -266,6 +266,13 @@ public final class PartitionLog implements AutoCloseable {
         return log.segments().all().stream().mapToLong(LogSegment::sizeBytes).sum();
     }
 
+    /// Returns the heap for the segments that count towards the [SegmentCountLimit], in bytes.
+    /// Thread-safe.
+    public long segmentHeapBytes() {
+        return (long) SegmentCountLimit.countOf(log.segments())
+                * SegmentCountLimit.SEGMENT_HEAP_BYTES;
+    }
+
     /// Returns all segments in offset order. Thread-safe.
     public List<SegmentInfo> segments() {
         return log.segments().all().stream()

@@ -104,6 +104,9 @@ final class SegmentedLog {
     /// The bytes appended since the last producer snapshot, or since the log was opened.
     private long bytesSinceSnapshot;
 
+    /// What this log has added to the directory's [SegmentCountLimit].
+    private int countedSegments;
+
     SegmentedLog(
             LogDirectory directory,
             TopicIdPartition partition,
@@ -131,11 +134,27 @@ final class SegmentedLog {
         this.stateFiles = new LogMetadataFileWriter(files, epochs, start::offset, this::aborted);
         this.segmentFactory = new ActiveSegmentFactory(files, directory.config());
         this.compactionFile = new CompactionCheckpoint(files, endOffset);
+        countSegments(SegmentCountLimit.countOf(segments));
     }
 
     /// Returns the current segments as an immutable list. Thread-safe.
     SegmentList segments() {
         return segments;
+    }
+
+    private void publish(SegmentList next) {
+        segments = next;
+        countSegments(SegmentCountLimit.countOf(next));
+    }
+
+    private void countSegments(int count) {
+        directory.segmentCount().add(count - countedSegments);
+        countedSegments = count;
+    }
+
+    /// Returns whether the active segment may be sealed; see [SegmentCountLimit].
+    boolean mayRoll() {
+        return directory.segmentCount().mayRoll(segments);
     }
 
     /// Returns the exclusive end of the appended records. Thread-safe.
@@ -323,7 +342,9 @@ final class SegmentedLog {
     /// did.
     private boolean maybeRoll(int bytes, long nowMs) {
         var last = segments.last().orElse(null);
-        if (last != null && ActiveSegmentFactory.hasCapacity(last, bytes, config, nowMs)) {
+        if (last != null
+                && !last.isSealed()
+                && (ActiveSegmentFactory.hasCapacity(last, bytes, config, nowMs) || !mayRoll())) {
             return false;
         }
         try {
@@ -336,7 +357,7 @@ final class SegmentedLog {
                     addPendingSnapshot();
                 }
             }
-            segments = segments.with(segmentFactory.create(endOffset, config, nowMs));
+            publish(segments.with(segmentFactory.create(endOffset, config, nowMs)));
             return true;
         } catch (LogException e) {
             throw lifecycle.failUnlessRetriable(e);
@@ -621,7 +642,7 @@ final class SegmentedLog {
         last.runExclusively(
                 () -> {
                     var renamed = files.renameForDeletion(last.baseOffset());
-                    segments = segments.withoutLast();
+                    publish(segments.withoutLast());
                     last.retire(Optional.of(renamed));
                 });
     }
@@ -635,7 +656,7 @@ final class SegmentedLog {
             first.runExclusively(
                     () -> {
                         var renamed = files.renameExpired(first.baseOffset());
-                        segments = segments.withoutFirst();
+                        publish(segments.withoutFirst());
                         first.retire(Optional.of(renamed));
                     });
         } catch (LogException e) {
@@ -654,7 +675,7 @@ final class SegmentedLog {
             // From here on, their file names belong to other segments.
             replaced.forEach(segment -> segment.runExclusively(segment.sidecar()::retire));
             var compacted = ready.cleaned().install(files);
-            segments = segments.replaced(replaced, compacted);
+            publish(segments.replaced(replaced, compacted));
             replaced.getFirst().retire(Optional.empty());
             for (var segment : replaced.subList(1, replaced.size())) {
                 var renamed = files.renameExpired(segment.baseOffset());
@@ -746,6 +767,7 @@ final class SegmentedLog {
             // so was flushed already.
         }
         segmentFactory.close();
+        countSegments(0);
         segments.all().forEach(segment -> segment.retire(Optional.empty()));
     }
 

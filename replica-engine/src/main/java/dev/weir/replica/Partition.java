@@ -84,6 +84,12 @@ public interface Partition {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 
+    /// Returns the heap for the log's segments beyond the first few, in bytes. A log that is not
+    /// open takes none. Thread-safe; does not block.
+    default long segmentHeapBytes() {
+        return 0;
+    }
+
     /// Returns whether the replica has records but its log has not been opened yet. In that case
     /// [#status] does not have its start and end offsets.
     default boolean isUnopened() {

@@ -12,6 +12,7 @@ import dev.weir.log.recovery.SegmentRecoveryPolicy.Action;
 import dev.weir.log.recovery.SegmentRecoveryPolicy.Gap;
 import dev.weir.log.recovery.SegmentRecoveryPolicy.Rule;
 import dev.weir.log.recovery.SegmentRecoveryPolicy.ScanFacts;
+import dev.weir.log.segment.IndexMemoryLimit;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFileNames;
@@ -49,6 +50,9 @@ public final class LogRecovery {
     private LeaderEpochHistory epochs = LeaderEpochHistory.empty();
     private long logStartOffset;
     private long scannedBytes;
+
+    /// The index entries that were loaded since the last downsampling.
+    private long addedEntries;
 
     /// Whether the files are exactly as a complete flush left them, so that nothing needs to be
     /// synced.
@@ -205,7 +209,9 @@ public final class LogRecovery {
                     rule.action() == Action.FAIL
                             ? discardOrThrow(base, rule, scan, gap)
                             : rule.action();
+            limitIndexMemory();
             decisions.add(new SegmentDecision(base, scan, rule, action));
+            addedEntries += scan.index().view().storedCount();
             if (scan.wasRead()) {
                 epochs = withStoredTail(scan.epochs(), scan.end().offset());
             }
@@ -225,6 +231,29 @@ public final class LogRecovery {
                     scan.usableSidecar().isPresent() && scan.usableSidecar().get().end() != null;
         }
         checkRecoveryPointReached(expected);
+    }
+
+    /// Downsamples the indexes of the segments so far, which wait in memory until the whole log has
+    /// been evaluated. Several logs are recovered at once, so each gets only a part of the limit.
+    private void limitIndexMemory() {
+        long maxEntries = files.context().indexMemory().maxEntries() / 4;
+        if (addedEntries <= maxEntries) {
+            return;
+        }
+        addedEntries = 0;
+        decisions.replaceAll(
+                each ->
+                        new SegmentDecision(
+                                each.baseOffset(),
+                                each.scan().withoutSidecarEntries(),
+                                each.rule(),
+                                each.action()));
+        var _ =
+                IndexMemoryLimit.downsample(
+                        decisions.stream().map(each -> each.scan().index()).toList(),
+                        index -> index.view().storedCount(),
+                        (index, intervalBytes) -> index.downsample(intervalBytes, 1),
+                        maxEntries);
     }
 
     private SegmentRecoveryScanner.Result scan(long base, long next, boolean fullScan) {

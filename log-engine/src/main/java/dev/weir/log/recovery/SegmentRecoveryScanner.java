@@ -123,6 +123,24 @@ final class SegmentRecoveryScanner {
         boolean isEmpty() {
             return end.position() == 0;
         }
+
+        /// Returns a copy whose sidecar keeps only its last entry, after which it would continue.
+        Result withoutSidecarEntries() {
+            return new Result(
+                    sidecar,
+                    content,
+                    durable,
+                    hasUnreadableTail,
+                    end,
+                    index,
+                    epochs,
+                    scannedBytes,
+                    fileBytes,
+                    usableSidecar.map(SidecarContent::withLastEntryOnly),
+                    wasRead,
+                    repairedHeaders,
+                    detail);
+        }
     }
 
     private SegmentRecoveryScanner(

@@ -15,6 +15,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.UnaryOperator;
 
 /// One segment of a partition's log: a file of record batches in offset order, with its index. A
 /// segment is either active and accepts appends, or permanently sealed.
@@ -25,6 +26,9 @@ import java.util.concurrent.locks.ReentrantLock;
 /// The log's writer is the only writer. Readers use the volatile fields and hold a reference
 /// ([#tryRetain]) while they use the file.
 public final class LogSegment {
+
+    /// The newest entries of an active segment stay, so that reads at the log end remain short.
+    private static final int KEPT_TAIL_ENTRIES = 16;
 
     private final SegmentContext context;
     private final SegmentIdentity identity;
@@ -58,13 +62,21 @@ public final class LogSegment {
 
     // The index at the last flush of the file, and its value at the last call of settle().
     private final AtomicReference<@Nullable IndexSnapshot> flushedIndex = new AtomicReference<>();
-    private volatile @Nullable IndexSnapshot settledIndex;
+    private final AtomicReference<@Nullable IndexSnapshot> settledIndex = new AtomicReference<>();
 
     /// An immutable index of the batches up to some position.
     ///
     /// @param entries the index entries, starting with the one for position 0
     /// @param end the end of the batches
-    record IndexSnapshot(SegmentIndex.View entries, SegmentIndex.Entry end) {}
+    record IndexSnapshot(SegmentIndex.View entries, SegmentIndex.Entry end) {
+
+        IndexSnapshot map(UnaryOperator<SegmentIndex.View> change) {
+            return new IndexSnapshot(change.apply(entries), end);
+        }
+    }
+
+    /// The last flush if it went to the journal.
+    private final AtomicReference<@Nullable SegmentFlush> journaled = new AtomicReference<>();
 
     // Set before the segment is published; null unless it was created as an active segment.
     private @Nullable SegmentPreallocator preallocator;
@@ -74,9 +86,6 @@ public final class LogSegment {
     // Used only by the log's writer.
     private long writtenBytes;
     private int durableBytes;
-
-    /// The last flush if it went to the journal.
-    private @Nullable SegmentFlush journaled;
 
     private boolean sidecarDirty = true;
     private boolean entryDirty = true;
@@ -136,6 +145,7 @@ public final class LogSegment {
                         segment.mapping::refresh);
         preallocator.adopt(preallocatedBytes);
         segment.preallocator = preallocator;
+        context.indexMemory().add(segment);
         return segment;
     }
 
@@ -171,6 +181,7 @@ public final class LogSegment {
         segment.flushedIndex.set(segment.sealedIndex);
         segment.sidecarDirty = false;
         segment.entryDirty = false;
+        context.indexMemory().add(segment);
         return segment;
     }
 
@@ -217,7 +228,34 @@ public final class LogSegment {
     /// Returns the index of the settled data (see [#settle]), which is all data of a sealed
     /// segment. Returns `null` if an active segment has none.
     @Nullable IndexSnapshot settledIndex() {
-        return sealed ? sealedIndex : settledIndex;
+        return sealed ? sealedIndex : settledIndex.get();
+    }
+
+    /// Keeps one index entry for each interval, also in the snapshots of the index. Does nothing
+    /// while the segment is being truncated or repaired. Thread-safe; does not block.
+    void downsampleIndex(int intervalBytes) {
+        if (!endLock.tryLock()) {
+            return;
+        }
+        try {
+            int tailCount = sealed ? 1 : KEPT_TAIL_ENTRIES;
+            UnaryOperator<SegmentIndex.View> downsample =
+                    view -> view.downsampled(intervalBytes, tailCount);
+            index.downsample(intervalBytes, tailCount);
+            var last = sealedIndex;
+            if (last != null) {
+                sealedIndex = last.map(downsample);
+            }
+            flushedIndex.updateAndGet(each -> each == null ? null : each.map(downsample));
+            settledIndex.updateAndGet(each -> each == null ? null : each.map(downsample));
+            journaled.updateAndGet(
+                    each ->
+                            each == null
+                                    ? null
+                                    : each.withEntries(downsample.apply(each.entries())));
+        } finally {
+            endLock.unlock();
+        }
     }
 
     /// Returns whether the segment is sealed or has settled data (see [#settle]). Thread-safe.
@@ -228,7 +266,7 @@ public final class LogSegment {
     /// Marks the data that is currently flushed as settled. Settled data may have been evicted from
     /// the page cache and read back from disk, so reads and the scrubber verify it. Thread-safe.
     public void settle() {
-        settledIndex = flushedIndex.get();
+        settledIndex.set(flushedIndex.get());
     }
 
     /// Returns the total size of the batches in bytes, excluding preallocated space.
@@ -305,7 +343,9 @@ public final class LogSegment {
         var at = position;
         for (var batch : batches) {
             for (var view : RecordBatches.in(batch)) {
-                index.add(view, at);
+                if (index.add(view, at)) {
+                    context.indexMemory().onEntryAdded();
+                }
                 at += view.sizeBytes();
             }
         }
@@ -493,13 +533,14 @@ public final class LogSegment {
     /// truncated after the flush began.
     public void onJournaled(SegmentFlush part) {
         durableBytes = part.end().position();
-        journaled = part;
+        journaled.set(part);
     }
 
     /// Flushes the batches that are durable only in the journal. Blocks on disk I/O.
     public void flushJournaled() {
-        if (journaled != null) {
-            journaled.flushJournaled();
+        var last = journaled.get();
+        if (last != null) {
+            last.flushJournaled();
         }
     }
 
@@ -529,7 +570,7 @@ public final class LogSegment {
     /// truncated after the flush began.
     public void onFlushed(SegmentFlush part) {
         durableBytes = Math.max(durableBytes, part.end().position());
-        journaled = null;
+        journaled.set(null);
         onFileFlushed(part);
         entryDirty = false;
         if (part.sealed() == sealed) {
@@ -581,6 +622,7 @@ public final class LogSegment {
                     currentPath = deletedPath;
                     deleteOnClose = true;
                 });
+        context.indexMemory().remove(this);
         sidecar.retire();
         mapping.retire();
         release();

@@ -10,6 +10,7 @@ import java.util.concurrent.Executor;
 /// @param disk the file system access
 /// @param mmapBudget the limit on memory mappings
 /// @param preallocationBudget the limit on preallocated space
+/// @param indexMemory the limit on the heap for indexes
 /// @param background runs asynchronous work, such as preallocation, unmapping and deletion
 /// @param buffers the buffers for reads through file channels
 /// @param maxJournalEntryBytes the size of the largest flush that uses the journal; 0 without one
@@ -17,6 +18,7 @@ public record SegmentContext(
         Disk disk,
         MmapBudget mmapBudget,
         PreallocationBudget preallocationBudget,
+        IndexMemoryLimit indexMemory,
         Executor background,
         ReadBufferPool buffers,
         int maxJournalEntryBytes) {}

@@ -49,6 +49,11 @@ public record SegmentFlush(
         }
     }
 
+    SegmentFlush withEntries(SegmentIndex.View other) {
+        return new SegmentFlush(
+                segment, end, other, sealed, unflushedBytes, sidecarDirty, entryDirty);
+    }
+
     /// Returns the position of the first batch that was not durable.
     public int startPosition() {
         return end.position() - unflushedBytes;

@@ -9,7 +9,8 @@ import java.util.List;
 /// The sparse in-memory index of one segment, with an entry every few KiB. It combines an offset
 /// index, a time index and checksums for detecting corruption.
 ///
-/// There must be a single writer. Readers on other threads use an immutable [View].
+/// There must be a single writer, but any thread may call [#downsample]. Readers on other threads
+/// use an immutable [View].
 public final class SegmentIndex {
 
     /// An index entry, or the end of a segment.
@@ -23,6 +24,10 @@ public final class SegmentIndex {
     public record Entry(long offset, int position, long maxTimestampMs, int chain) {}
 
     private static final long NO_TIMESTAMP = -1;
+
+    /// The interval is at least the position divided by this, which keeps the index of the largest
+    /// segment at a few MB.
+    private static final int POSITION_PER_INTERVAL = 1 << 16;
 
     private final int intervalBytes;
     private final ChainedChecksum chainedChecksum = new ChainedChecksum();
@@ -38,23 +43,37 @@ public final class SegmentIndex {
     }
 
     /// Adds the next batch of the segment, which starts at `position`.
-    public void add(RecordBatch batch, int position) {
-        var current = view;
-        if (position - current.last().position() >= intervalBytes) {
-            view = current.with(new Entry(batch.baseOffset(), position, maxTimestampMs, chain));
+    ///
+    /// @return whether the batch got an entry
+    public boolean add(RecordBatch batch, int position) {
+        int distanceBytes = position - view.last().position();
+        boolean isIndexed =
+                distanceBytes >= Math.max(intervalBytes, position / POSITION_PER_INTERVAL);
+        if (isIndexed) {
+            append(new Entry(batch.baseOffset(), position, maxTimestampMs, chain));
         }
         chain = chainedChecksum.next(chain, batch);
         maxTimestampMs = Math.max(maxTimestampMs, batch.maxTimestampMs());
+        return isIndexed;
+    }
+
+    private synchronized void append(Entry entry) {
+        view = view.with(entry);
+    }
+
+    /// See [View#downsampled]. Thread-safe.
+    public synchronized void downsample(int minIntervalBytes, int keptTailCount) {
+        view = view.downsampled(minIntervalBytes, keptTailCount);
     }
 
     /// Replaces the entries after their checksums have been rebuilt.
-    void replace(View entries) {
+    synchronized void replace(View entries) {
         view = entries;
     }
 
     /// Removes the entries beyond `end`, and resets the checksum and the maximum timestamp to its
     /// values.
-    public void truncateTo(Entry end) {
+    public synchronized void truncateTo(Entry end) {
         view = view.truncatedTo(end.position());
         chain = end.chain();
         maxTimestampMs = end.maxTimestampMs();
@@ -64,7 +83,7 @@ public final class SegmentIndex {
     /// timestamp.
     public void restore(Entry entry) {
         if (entry.position() > view.last().position()) {
-            view = view.with(entry);
+            append(entry);
         }
         chain = entry.chain();
         maxTimestampMs = entry.maxTimestampMs();
@@ -130,6 +149,27 @@ public final class SegmentIndex {
                 retained--;
             }
             return new View(Arrays.copyOf(entries, retained), retained);
+        }
+
+        /// Returns a view with the first entry in each interval of the segment, and with the newest
+        /// `keptTailCount` entries. It is this view if no entry has to go.
+        View downsampled(int intervalBytes, int keptTailCount) {
+            var kept = new Entry[count];
+            int keptCount = 0;
+            for (int i = 0; i < count; i++) {
+                if (i == 0
+                        || i >= count - keptTailCount
+                        || entries[i].position() / intervalBytes
+                                > entries[i - 1].position() / intervalBytes) {
+                    kept[keptCount++] = entries[i];
+                }
+            }
+            return keptCount == count ? this : new View(Arrays.copyOf(kept, keptCount), keptCount);
+        }
+
+        /// Returns the size of [#stored].
+        public int storedCount() {
+            return count - 1;
         }
 
         /// Returns the number of entries, including the first.

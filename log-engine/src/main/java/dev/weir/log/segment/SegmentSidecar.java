@@ -28,7 +28,11 @@ public final class SegmentSidecar implements AutoCloseable {
     private final ReentrantLock lock = new ReentrantLock();
     // Opened lazily, because the sidecars of most sealed segments are read only once.
     private @Nullable DiskFile file;
-    private int entriesWritten;
+
+    /// The position of the last entry in the file. An index may lose entries, so they are not
+    /// counted.
+    private int lastEntryPosition;
+
     private boolean ended;
     private volatile boolean retired; // Written under lock.
 
@@ -66,7 +70,8 @@ public final class SegmentSidecar implements AutoCloseable {
             throw new IllegalArgumentException("cannot append to the corrupt sidecar " + path);
         }
         var sidecar = new SegmentSidecar(disk, path, content.identity(), null);
-        sidecar.entriesWritten = content.entries().size();
+        sidecar.lastEntryPosition =
+                content.entries().isEmpty() ? 0 : content.entries().getLast().position();
         sidecar.ended = content.end() != null;
         return sidecar;
     }
@@ -93,18 +98,17 @@ public final class SegmentSidecar implements AutoCloseable {
     public void writeEntries(SegmentIndex.View view) {
         lock.lock();
         try {
-            // The view's first entry is the start of the segment, which the header implies.
-            var pending = view.count() - 1 - entriesWritten;
-            if (ended || pending <= 0) {
+            var pending = pendingEntries(view);
+            if (pending == 0) {
                 return;
             }
             var bytes = ByteBuffer.allocate(pending * SidecarContent.RECORD_BYTES);
-            for (var i = entriesWritten + 1; i < view.count(); i++) {
+            for (var i = view.count() - pending; i < view.count(); i++) {
                 SidecarContent.encodeRecord(
                         bytes, SidecarContent.ENTRY, view.get(i), identity.nonce());
             }
             append(bytes.flip());
-            entriesWritten += pending;
+            lastEntryPosition = view.last().position();
         } finally {
             lock.unlock();
         }
@@ -114,7 +118,7 @@ public final class SegmentSidecar implements AutoCloseable {
     public int pendingEntries(SegmentIndex.View view) {
         lock.lock();
         try {
-            return ended ? 0 : view.count() - 1 - entriesWritten;
+            return ended ? 0 : view.storedCount() - view.indexAt(lastEntryPosition);
         } finally {
             lock.unlock();
         }
@@ -155,7 +159,6 @@ public final class SegmentSidecar implements AutoCloseable {
             }
             close();
             replace(disk, path, identity, entries, end).close();
-            entriesWritten = entries.size();
             ended = true;
         } finally {
             lock.unlock();
@@ -235,7 +238,6 @@ public final class SegmentSidecar implements AutoCloseable {
         disk.rename(tmp, path);
         disk.syncDirectory(Objects.requireNonNull(path.getParent()));
         var replaced = new SegmentSidecar(disk, path, identity, null);
-        replaced.entriesWritten = entries.size();
         replaced.ended = true;
         return replaced;
     }

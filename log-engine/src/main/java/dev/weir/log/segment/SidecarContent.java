@@ -172,4 +172,10 @@ public record SidecarContent(
         crc.update(bytes.slice(at, RECORD_CRC_OFFSET));
         return (int) crc.getValue();
     }
+
+    /// Returns a copy without the index entries before the last.
+    public SidecarContent withLastEntryOnly() {
+        var last = entries.isEmpty() ? entries : List.of(entries.getLast());
+        return new SidecarContent(identity, last, end, isSealed, isIntact);
+    }
 }

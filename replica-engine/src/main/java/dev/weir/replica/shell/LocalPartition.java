@@ -342,6 +342,11 @@ public final class LocalPartition implements Partition {
     }
 
     @Override
+    public long segmentHeapBytes() {
+        return log.segmentHeapBytes();
+    }
+
+    @Override
     public boolean isLeader() {
         return PartitionReader.isLeading(processor.view());
     }
