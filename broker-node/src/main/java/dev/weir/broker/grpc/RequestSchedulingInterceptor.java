@@ -53,6 +53,7 @@ public final class RequestSchedulingInterceptor implements ServerInterceptor {
         private final RequestContext caller;
         private final @Nullable CallReceiveBuffer buffer = PartialRequestLimiter.currentBuffer();
         private final Queue<Runnable> delayed = new ArrayDeque<>(0);
+        private boolean isDelivering;
         private boolean isEnded;
 
         ScheduledListener(
@@ -98,6 +99,11 @@ public final class RequestSchedulingInterceptor implements ServerInterceptor {
 
         /// An event stays in the queue while it runs, so that those which it causes follow it.
         private void deliver() {
+            if (isDelivering) {
+                // The running event has caused this call, and must not run again.
+                return;
+            }
+            isDelivering = true;
             try {
                 for (var event = delayed.peek(); event != null; event = delayed.peek()) {
                     event.run();
@@ -107,6 +113,8 @@ public final class RequestSchedulingInterceptor implements ServerInterceptor {
                 LOG.error("Failed to process a gRPC request", e);
                 onCancel();
                 call.close(Status.UNKNOWN.withCause(e), new Metadata());
+            } finally {
+                isDelivering = false;
             }
             if (buffer != null) {
                 buffer.releaseKept();
