@@ -138,6 +138,9 @@ class ProducerStateLimitTest {
 
         assertThat(isDeduplicated(0, ALICE_ID)).isTrue();
         assertNoRetryIsAppended(firstId);
+        assertThat(budget.usedBytes())
+                .as("only the excess is dropped")
+                .isGreaterThan(LIMIT * 3 / 4);
         assertThat(check(0, firstId + TOO_MANY, 0)).as("a new id").isEqualTo(IN_ORDER);
         assertThat(check(0, ALICE.idempotentId(100), 0)).isEqualTo(IN_ORDER);
         assertThat(budget.usage(() -> Stream.of("alice", "tenant")).owners())

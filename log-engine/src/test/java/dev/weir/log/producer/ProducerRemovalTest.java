@@ -74,6 +74,25 @@ class ProducerRemovalTest {
         assertThat(table.admitProducer(TENANT.tag(), NOW_MS + 2 * RETRY_WINDOW_MS)).isTrue();
     }
 
+    @Test
+    void fullPartitionOfAFollowerDropsOnlyTheOldestProducersOfItsLargestOwner() {
+        var table = new ProducerTable(new ProducerPages(), 10_000);
+        table.put(entry(ALICE.idempotentId(0)));
+        for (int i = 1; i <= 1_000; i++) {
+            table.put(entry(TENANT.idempotentId(i), i));
+            table.trim(Integer.MAX_VALUE, NOW_MS);
+        }
+
+        assertThat(table.evictableBytes(_ -> true)).isBetween(8_000L, 10_000L);
+        assertThat(table.get(ALICE.idempotentId(0))).isNotNull();
+        int lastDropped = 1_000 - (table.size() - 1);
+        assertThat(table.get(TENANT.idempotentId(lastDropped))).isNull();
+        assertThat(table.mayHaveDropped(TENANT.idempotentId(1), (short) 0, NOW_MS)).isTrue();
+        for (int i = lastDropped + 1; i <= 1_000; i++) {
+            assertThat(table.get(TENANT.idempotentId(i))).isNotNull();
+        }
+    }
+
     private void drop(long producerId) {
         dropped.add(entry(producerId), NOW_MS);
     }
@@ -83,7 +102,11 @@ class ProducerRemovalTest {
     }
 
     private static ProducerEntry entry(long producerId) {
-        var batch = new ProducerBatchMetadata(0, 0, 0, 0, NOW_MS);
+        return entry(producerId, 0);
+    }
+
+    private static ProducerEntry entry(long producerId, long offset) {
+        var batch = new ProducerBatchMetadata(0, 0, offset, offset, NOW_MS);
         return ProducerEntry.of(producerId, (short) 0, List.of(batch), NOW_MS, -1);
     }
 
