@@ -8,6 +8,8 @@ import dev.weir.log.LogConfig;
 import dev.weir.log.RetentionPolicy;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.ProducerBatchMetadata;
+import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.core.Acks;
@@ -156,13 +158,7 @@ class PartitionReplicationTest {
 
     @Test
     void followerBelowLogStartResetsToLeaderLogStart() {
-        var disk = new SimulatedDisk();
-        var first = cluster.start(1, disk);
-        var states = new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, 100);
-        first.log.resetTo(100, new LeaderEpochHistory(List.of()), states);
-        first.log.close();
-        first.directory.close();
-        cluster.start(1, disk);
+        restartFirstNodeAt(new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, 100));
 
         leadAndSettle();
         cluster.leader().produce("a", TestBatches.of("at a hundred"), Acks.ALL);
@@ -175,6 +171,34 @@ class PartitionReplicationTest {
             assertThat(node.records()).containsExactly("at a hundred");
         }
         assertThat(cluster.delivered).anyMatch(ReplicaMessage.Reset.class::isInstance);
+    }
+
+    @Test
+    void followerEvictsTheExcessProducersOfAResetWithoutAnAppend() {
+        var states = new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, 0);
+        long wallMs = TestBatches.WALL_MS;
+        for (int id = 0; id < 200; id++) {
+            states.append(id, (short) 0, new ProducerBatchMetadata(0, 0, id, id, wallMs), wallMs);
+        }
+        restartFirstNodeAt(states);
+        var budget = new ProducerStateBudget(3_000);
+        cluster.node(2).log.limitProducers(budget, wallMs);
+
+        leadAndSettle();
+        cluster.advanceTime(1_000);
+
+        assertThat(cluster.node(2).log.logStartOffset()).isEqualTo(200);
+        assertThat(budget.usedBytes()).isBetween(1L, budget.limitBytes());
+    }
+
+    /// Gives node 1 an empty log that starts where `states` ends.
+    private void restartFirstNodeAt(ProducerStates states) {
+        var disk = new SimulatedDisk();
+        var first = cluster.start(1, disk);
+        first.log.resetTo(states.mapEndOffset(), new LeaderEpochHistory(List.of()), states);
+        first.log.close();
+        first.directory.close();
+        cluster.start(1, disk);
     }
 
     private void clean() {
