@@ -55,6 +55,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 
 /// Tests that the batches of one produce session keep their order when leadership moves between
 /// this node and another. The local replica and the remote leader are fakes.
@@ -71,6 +72,10 @@ class LocalAndForwardedOrderingTest {
     private final StreamTimer timers = new StreamTimer();
     private volatile ClusterImage image = imageLedBy(SELF, 0);
     private int sequence;
+
+    /// Runs once, inside the forwarder's next task that looks up the leader.
+    private final AtomicReference<Runnable> onLookup = new AtomicReference<>(() -> {});
+
     private final RequestPartitionResolver router =
             new RequestPartitionResolver(
                     SELF, () -> image, new OnePartition(), new AccessControl(Authorizer.ALLOW_ALL));
@@ -78,7 +83,12 @@ class LocalAndForwardedOrderingTest {
             new ProduceService(
                             router,
                             new LeaderRouter(
-                                    SELF, router::leader, LeaderRouter.Scheduler.of(timers)),
+                                    SELF,
+                                    id -> {
+                                        onLookup.getAndSet(() -> {}).run();
+                                        return router.leader(id);
+                                    },
+                                    LeaderRouter.Scheduler.of(timers)),
                             UpstreamProduceStream.Connector.of(
                                     new PeerClient(_ -> Optional.of(other.channel()))),
                             TestResources.create())
@@ -274,6 +284,24 @@ class LocalAndForwardedOrderingTest {
             assertThat(ForwardedProduceTest.value(RecordBatch.at(received.command().batch(), 0)))
                     .isEqualTo(value);
             assertThat(received.command().leaderEpoch()).hasValue(2);
+            received.respond(accepted());
+            assertThat(nextResult()).isEqualTo(value);
+        }
+    }
+
+    @Test
+    void preservesOrderWhenBatchIsReturnedWhileALaterOneIsBeingQueued() throws Exception {
+        produce("first");
+        var first = replica.next();
+        image = imageLedBy(SELF, 2);
+        onLookup.set(() -> first.respond(notLeader(OTHER, 1)));
+
+        produce("second");
+
+        for (var value : List.of("first", "second")) {
+            var received = replica.next();
+            assertThat(ForwardedProduceTest.value(RecordBatch.at(received.command().batch(), 0)))
+                    .isEqualTo(value);
             received.respond(accepted());
             assertThat(nextResult()).isEqualTo(value);
         }
