@@ -393,6 +393,20 @@ class ClassicGroupTest {
                 .isEqualTo(rejected(ClassicGroupError.GROUP_FULL));
     }
 
+    /// Otherwise a client could exceed the limit by collecting ids first (KAFKA-9885).
+    @Test
+    void pendingMemberIdsCountTowardsTheSizeLimit() {
+        var withoutId = member("", "", "range");
+        for (int i = 0; i < ClassicGroupFixture.SETTINGS.maxMembers(); i++) {
+            assertThat(fixture.responses.get(fixture.join(withoutId, "consumer", true)))
+                    .isInstanceOf(ClassicResponse.MemberIdRequired.class);
+        }
+
+        assertThat(fixture.responses.get(fixture.join(withoutId, "consumer", true)))
+                .isEqualTo(rejected(ClassicGroupError.GROUP_FULL));
+        assertThat(fixture.isPending(fixture.join("m1"))).as("an issued id may join").isTrue();
+    }
+
     @Test
     void emptyGroupAcceptsAnyProtocolType() {
         stabilizeTwoMembers();
