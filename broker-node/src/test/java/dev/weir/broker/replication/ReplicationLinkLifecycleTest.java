@@ -33,6 +33,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /// Tests how replication streams are opened, rejected, timed out and replaced, with peers on
 /// loopback.
@@ -43,56 +44,45 @@ class ReplicationLinkLifecycleTest {
 
     @Test
     void detectsUnresponsiveLeader() throws Exception {
-        var addresses = TestReplicationPeer.addresses();
-        var unresponsive = unresponsiveLeader(3);
-        try (var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
-            addresses.put(3, new Endpoint("127.0.0.1", unresponsive.getPort()));
-
-            follower.open(3, ReplicationLane.IN_SYNC);
-
-            await("the handshake completes", () -> follower.links.get() == 1);
-            await(
-                    "the stream to the unresponsive leader times out",
-                    () -> !follower.broken.isEmpty());
-            assertThat(follower.links).hasValue(0);
-        } finally {
-            unresponsive.shutdownNow();
-        }
+        followUnresponsiveLeader(
+                true,
+                follower -> {
+                    await("the stream times out", () -> !follower.broken.isEmpty());
+                    assertThat(follower.links).hasValue(0);
+                });
     }
 
     @Test
     void keepsSilentStreamUntilControllerFencesThePeer() throws Exception {
-        var addresses = TestReplicationPeer.addresses();
-        var unresponsive = unresponsiveLeader(3);
-        try (var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
-            follower.areOthersFenced = false;
-            addresses.put(3, new Endpoint("127.0.0.1", unresponsive.getPort()));
-            follower.open(3, ReplicationLane.IN_SYNC);
-            await("the handshake completes", () -> follower.links.get() == 1);
+        followUnresponsiveLeader(
+                false,
+                follower -> {
+                    await("the stream is silent", () -> follower.transport.isDisconnected(LEADER));
+                    assertThat(follower.broken).isEmpty();
 
-            await("the stream is silent", () -> follower.transport.isDisconnected(3));
-            assertThat(follower.broken).isEmpty();
-
-            follower.areOthersFenced = true;
-            await("the stream ends", () -> !follower.broken.isEmpty());
-        } finally {
-            unresponsive.shutdownNow();
-        }
+                    follower.areOthersFenced = true;
+                    await("the stream ends", () -> !follower.broken.isEmpty());
+                });
     }
 
     @Test
     @Tag("long")
     void endsSilentStreamToPeerThatIsNeverFenced() throws Exception {
+        followUnresponsiveLeader(
+                false, follower -> await("the stream ends", () -> !follower.broken.isEmpty()));
+    }
+
+    /// Runs `test` on a follower that has completed its handshake with an unresponsive leader.
+    private static void followUnresponsiveLeader(
+            boolean isLeaderFenced, Consumer<TestReplicationPeer> test) throws IOException {
         var addresses = TestReplicationPeer.addresses();
-        var unresponsive = unresponsiveLeader(3);
+        var unresponsive = unresponsiveLeader(LEADER);
         try (var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
-            follower.areOthersFenced = false;
-            addresses.put(3, new Endpoint("127.0.0.1", unresponsive.getPort()));
-
-            follower.open(3, ReplicationLane.IN_SYNC);
-
+            follower.areOthersFenced = isLeaderFenced;
+            addresses.put(LEADER, new Endpoint("127.0.0.1", unresponsive.getPort()));
+            follower.open(LEADER, ReplicationLane.IN_SYNC);
             await("the handshake completes", () -> follower.links.get() == 1);
-            await("the stream ends", () -> !follower.broken.isEmpty());
+            test.accept(follower);
         } finally {
             unresponsive.shutdownNow();
         }
