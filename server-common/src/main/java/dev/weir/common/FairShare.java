@@ -26,6 +26,13 @@ public final class FairShare {
     private static final int OWNER_FACTOR = 4;
     private static final int CLIENT_ID_FACTOR = 3;
 
+    /// A new item must fit even if the owner's existing items grow by an eighth.
+    private static final int GROWTH_RESERVE_DIVISOR = 8;
+
+    /// [ResourceOwner#SYSTEM] reserves a third. Its share is the whole limit, so this reserve is
+    /// also all that remains for the other owners.
+    private static final int SYSTEM_GROWTH_RESERVE_DIVISOR = 3;
+
     /// The amount that one owner holds.
     public record Holding(ResourceOwner owner, long amount) {}
 
@@ -52,13 +59,21 @@ public final class FairShare {
         if (growth <= 0) {
             return true;
         }
-        double free = (double) limit - used - growth;
-        if (owner.kind() == ResourceOwner.Kind.SYSTEM) {
-            return free >= 0;
-        }
+        return owner.kind() == ResourceOwner.Kind.SYSTEM
+                ? freeAfter(growth) >= 0
+                : fitsOrdinaryShare(owner, growth);
+    }
+
+    /// Like [#admits] for a positive `growth`, but treats [ResourceOwner#SYSTEM] as a user.
+    public boolean fitsOrdinaryShare(ResourceOwner owner, long growth) {
+        double free = freeAfter(growth);
         return usedBy(owner.withoutClientId()) + growth <= OWNER_FACTOR * free
                 && (owner.clientId().isEmpty()
                         || usedBy(owner) + growth <= CLIENT_ID_FACTOR * free);
+    }
+
+    private double freeAfter(long growth) {
+        return (double) limit - used - growth;
     }
 
     /// Returns whether the owner may have one more long-lived item, such as a consumer group. This
@@ -66,7 +81,10 @@ public final class FairShare {
     /// grow. A single user's new items are refused at 71% of the limit, a single client id's at
     /// 67%, and those of [ResourceOwner#SYSTEM] at 75%.
     public boolean admitsNewItem(ResourceOwner owner, long size) {
-        int divisor = owner.kind() == ResourceOwner.Kind.SYSTEM ? 3 : 8;
+        int divisor =
+                owner.kind() == ResourceOwner.Kind.SYSTEM
+                        ? SYSTEM_GROWTH_RESERVE_DIVISOR
+                        : GROWTH_RESERVE_DIVISOR;
         return admits(owner, size + usedBy(owner.withoutClientId()) / divisor);
     }
 

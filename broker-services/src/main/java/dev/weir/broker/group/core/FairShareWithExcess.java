@@ -12,7 +12,8 @@ import java.util.Map;
 /// A node that takes over from other coordinators loads all their groups. An owner that had used
 /// its share on each of them then holds more than the whole limit, which would leave nothing for
 /// anybody. The amount beyond an owner's share is its *excess*. It counts against that owner only,
-/// and is the first to be released.
+/// and is the first to be released. [ResourceOwner#SYSTEM] may use the whole limit, so its excess
+/// is the amount beyond the share of a user.
 ///
 /// Amounts are in bytes. Not thread-safe.
 final class FairShareWithExcess {
@@ -42,6 +43,11 @@ final class FairShareWithExcess {
         return withoutExcess.admitsNewItem(owner, sizeBytes + excessOf(owner));
     }
 
+    /// Returns how much of the limit remains, without the excess of other owners. May be negative.
+    long freeBytesFor(ResourceOwner owner) {
+        return withoutExcess.limit() - withoutExcess.used() - excessOf(owner);
+    }
+
     private long excessOf(ResourceOwner owner) {
         return excess.getOrDefault(owner, 0L);
     }
@@ -52,7 +58,7 @@ final class FairShareWithExcess {
         long excessBytes =
                 bytes < 0
                         ? Math.max(bytes, -excessOf(owner))
-                        : withoutExcess.admits(owner, bytes) ? 0 : bytes;
+                        : withoutExcess.fitsOrdinaryShare(owner, bytes) ? 0 : bytes;
         withoutExcess.add(owner, bytes - excessBytes);
         if (excessBytes != 0) {
             excess.merge(

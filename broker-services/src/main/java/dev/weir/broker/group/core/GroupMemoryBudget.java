@@ -16,11 +16,18 @@ import org.jspecify.annotations.Nullable;
 /// loaded from the log is always counted, even above the limits, but an owner's excess over its
 /// share does not count against the others.
 ///
+/// Super users may create groups up to the limit, because a restore or a migration makes them the
+/// owner of the groups of all users.
+///
 /// Not thread-safe, except for [#usedBytes] and [#limitBytes].
 public final class GroupMemoryBudget {
 
     /// The name of this resource in a [ResourceUsage].
     public static final String RESOURCE = "consumer-groups";
+
+    /// The existing groups of super users may exceed the limit by a sixteenth, so that they can
+    /// still replace their members when new groups are refused.
+    private static final int SYSTEM_OVERDRAFT_DIVISOR = 16;
 
     private final FairShareWithExcess lasting;
     private final FairShareWithExcess temporary;
@@ -29,7 +36,7 @@ public final class GroupMemoryBudget {
     /// Null after a change.
     private @Nullable ResourceUsage usage;
 
-    /// @param limitBytes the size above which no group may grow; at least 1
+    /// @param limitBytes the size that the owners share; at least 1
     public GroupMemoryBudget(long limitBytes) {
         lasting = new FairShareWithExcess(limitBytes);
         temporary = new FairShareWithExcess(Math.max(1, limitBytes / 2));
@@ -65,6 +72,10 @@ public final class GroupMemoryBudget {
 
     /// Returns whether an owner may add this many bytes to a group. It may always add none.
     boolean admits(ResourceOwner owner, long growthBytes, boolean isNewGroup) {
+        if (owner.kind() == ResourceOwner.Kind.SYSTEM && growthBytes > 0) {
+            long overdraftBytes = isNewGroup ? 0 : limitBytes() / SYSTEM_OVERDRAFT_DIVISOR;
+            return growthBytes - overdraftBytes <= lasting.freeBytesFor(owner);
+        }
         return isNewGroup
                 ? lasting.admitsNewItem(owner, growthBytes)
                 : lasting.admits(owner, growthBytes);

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -129,6 +130,31 @@ class GroupOwnersTest {
         assertThat(send(HEAVY, request, "one-more-group")).isFalse();
         assertThat(commit(HEAVY, "group-0", 1, "")).isFalse();
         assertThat(send(HEAVY, Request.OFFSET_COMMIT, "group-0")).isTrue();
+        groups.shard.close();
+        assertThat(memory.usedBytes()).isZero();
+    }
+
+    @Test
+    void superUserCanRestoreTheGroupsOfAllUsersAndLeavesRoomForThem() {
+        var names = new ArrayList<String>();
+        for (var user : List.of(HEAVY, ANNA, ResourceOwner.user("ben"))) {
+            while (send(user, Request.ALTER_OFFSETS, "group-" + names.size())) {
+                names.add("group-" + names.size());
+            }
+        }
+        assertThat(memory.usedBytes()).isGreaterThan(LIMIT_BYTES * 9 / 10);
+        groups.log.clear();
+        failOver();
+        assertThat(memory.usedBytes()).isZero();
+
+        assertThat(names).allMatch(name -> send(ResourceOwner.SYSTEM, Request.ALTER_OFFSETS, name));
+
+        for (var request : Request.values()) {
+            assertThat(send(ANNA, request, "anna-" + request)).as("%s", request).isTrue();
+        }
+        failOver();
+        assertThat(send(HEAVY, Request.STREAM_JOIN, "group-0")).isTrue();
+        assertThat(send(HEAVY, Request.STREAM_JOIN, "new")).isTrue();
         groups.shard.close();
         assertThat(memory.usedBytes()).isZero();
     }

@@ -606,7 +606,7 @@ class GroupTransactionsTest {
         var memory = new GroupMemoryBudget(100_000);
         useBudget(memory);
         groups.setOffset(T0, 1);
-        memory.add(ResourceOwner.SYSTEM, 100_000);
+        memory.add(ResourceOwner.UNKNOWN, 100_000);
         long before = memory.usedBytes();
 
         assertThat(result(producer.send(NO_MEMBER, T1, 5))).isEqualTo(GroupError.COORDINATOR_FULL);
@@ -615,7 +615,7 @@ class GroupTransactionsTest {
         producer.commit();
 
         assertThat(memory.usedBytes()).isEqualTo(before);
-        memory.addTemporarily(ResourceOwner.SYSTEM, 50_000);
+        memory.addTemporarily(ResourceOwner.UNKNOWN, 50_000);
         assertThat(result(producer.send(NO_MEMBER, T0, 6))).isEqualTo(GroupError.COORDINATOR_FULL);
     }
 
