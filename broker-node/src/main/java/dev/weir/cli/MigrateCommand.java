@@ -2,6 +2,7 @@
 package dev.weir.cli;
 
 import dev.weir.broker.config.HostPort;
+import dev.weir.broker.config.TextEscaper;
 import dev.weir.cli.copy.TopicFilter;
 import dev.weir.cli.migrate.KafkaMigration;
 import dev.weir.cli.migrate.PartitionVerifier;
@@ -249,6 +250,9 @@ final class MigrateCommand extends ClientCommand {
                              + " to verify that")
                                 .formatted(verification.unverified()));
             }
+        }
+        if (groups.error().isPresent()) {
+            throw new CommandFailedException(TextEscaper.controls(groups.error().get()));
         }
         if (isJsonOutput()) {
             out().println(

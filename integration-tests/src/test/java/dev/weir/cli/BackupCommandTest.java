@@ -15,12 +15,16 @@ import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.AppendRequest;
+import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.config.HostPort;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.cli.backup.BackupDirectory;
 import dev.weir.cli.backup.BackupRestorer;
 import dev.weir.cli.backup.RestoreOptions;
@@ -51,6 +55,7 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
@@ -693,14 +698,26 @@ class BackupCommandTest {
                         return next.newCall(method, options);
                     }
                 };
-        try (var client =
-                        WeirClient.withChannelFactory(
-                                ConnectionConfig.of(to),
-                                address ->
-                                        NettyChannelBuilder.forTarget(address)
-                                                .usePlaintext()
-                                                .intercept(interceptor)
-                                                .build());
+        try {
+            restoreThrough(interceptor);
+            return false;
+        } catch (UnsupportedOperationException _) {
+            return true;
+        }
+    }
+
+    private static WeirClient connectToTarget(ClientInterceptor interceptor) {
+        return WeirClient.withChannelFactory(
+                ConnectionConfig.of(to),
+                address ->
+                        NettyChannelBuilder.forTarget(address)
+                                .usePlaintext()
+                                .intercept(interceptor)
+                                .build());
+    }
+
+    private void restoreThrough(ClientInterceptor interceptor) {
+        try (var client = connectToTarget(interceptor);
                 var directory = BackupDirectory.openForReading(backup)) {
             var restorer =
                     new BackupRestorer(
@@ -714,9 +731,68 @@ class BackupCommandTest {
                                     false),
                             new BackupProgressPrinter(new PrintWriter(new StringWriter())));
             restorer.restore(restorer.plan());
-            return false;
-        } catch (UnsupportedOperationException _) {
-            return true;
+        }
+    }
+
+    /// Rejects the commits of one group, as a coordinator without memory does.
+    private static ClientInterceptor withoutMemoryFor(String group) {
+        return new ClientInterceptor() {
+            @Override
+            public <Q, R> ClientCall<Q, R> interceptCall(
+                    MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+                return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+                    @Override
+                    public void sendMessage(Q request) {
+                        if (request instanceof CommitOffsetsRequest commit
+                                && commit.getGroup().equals(group)) {
+                            throw ApiErrorMapper.toException(
+                                    ApiError.of(ErrorReason.GROUP_FULL, "no memory"));
+                        }
+                        super.sendMessage(request);
+                    }
+                };
+            }
+        };
+    }
+
+    @Test
+    void groupWithoutMemoryFailsTheRestoreLastAndIsAddedByTheNextRun() {
+        var first = topic("crowded", 1, Map.of("cleanup.policy", "compact"));
+        fill("crowded", 0, 10, 10);
+        source.admin().alterGroupOffsets("crowded-a", Map.of(first, 5L));
+        source.admin().alterGroupOffsets("crowded-b", Map.of(first, 6L));
+        create("--topic crowded").succeeded();
+
+        assertThatThrownBy(() -> restoreThrough(withoutMemoryFor("crowded-a")))
+                .hasMessageContainingAll("1 group(s) are missing (crowded-a)", "GROUP_FULL");
+
+        assertThat(overrides(target, "crowded")).isEqualTo(Map.of("cleanup.policy", "compact"));
+        assertThat(committed(target, "crowded-b").get(first).offset()).isEqualTo(6);
+        target.admin().alterGroupOffsets("crowded-b", Map.of(first, 2L));
+        restore("").succeeded();
+        assertThat(committed(target, "crowded-a").get(first).offset()).isEqualTo(5);
+        assertThat(committed(target, "crowded-b").get(first).offset()).isEqualTo(2);
+    }
+
+    @Test
+    void migrationCopiesTheOtherGroupsAndReportsOneWithoutMemory() {
+        var first = topic("packed", 1, Map.of("retention.ms", "-1"));
+        fill("packed", 0, 10, 10);
+        source.admin().alterGroupOffsets("packed-a", Map.of(first, 5L));
+        source.admin().alterGroupOffsets("packed-b", Map.of(first, 6L));
+        try (var client = connectToTarget(withoutMemoryFor("packed-a"));
+                var migration =
+                        new KafkaMigration(
+                                SourceClientConfig.read(List.of(HostPort.parse(from)), null),
+                                client)) {
+            migration.start(migration.plan("packed"::equals));
+            await().until(() -> migration.copiedBytes() > 0 && migration.lag() == 0);
+            migration.stop();
+
+            var result = migration.copyGroups();
+
+            assertThat(result.groups()).isOne();
+            assertThat(result.error().orElseThrow()).contains("missing (packed-a)");
         }
     }
 

@@ -5,6 +5,7 @@ import dev.weir.cli.backup.RestorePlan.Action;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.cli.copy.GroupOffsets;
+import dev.weir.cli.copy.MissingGroups;
 import dev.weir.client.Admin;
 import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
@@ -17,8 +18,10 @@ import dev.weir.client.WeirClient;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -89,7 +92,8 @@ public final class BackupRestorer {
                 "mark the restore as started",
                 () -> markers.write(backups, RestoreMarkers.Stage.COPYING));
         forEachPartition("restore", "restored", backups, PartitionRestoreTask::restore);
-        restoreGroupOffsets(backups);
+        var missingGroups = new MissingGroups(listener::onWarning);
+        restoreGroupOffsets(plan.topics(), missingGroups);
         retrier.run(
                 "mark the records as restored",
                 () -> markers.write(backups, RestoreMarkers.Stage.COPIED));
@@ -100,6 +104,11 @@ public final class BackupRestorer {
         }
         // Any earlier, the quotas would slow down the restore itself.
         new SecurityCopier(admin, retrier).write(plan.security()).forEach(listener::onWarning);
+        var error = missingGroups.error();
+        if (error.isPresent()) {
+            // The markers stay, so that another run accepts the topics and adds the groups.
+            throw new BackupException(error.get());
+        }
         retrier.run(
                 "mark the restore as complete",
                 () ->
@@ -209,9 +218,14 @@ public final class BackupRestorer {
                 () -> admin.alterConfigs(new ConfigResource.Group(group), configs, List.of()));
     }
 
-    private void restoreGroupOffsets(List<TopicBackup> topics) {
+    private void restoreGroupOffsets(List<RestorePlan.Topic> topics, MissingGroups missing) {
         var byGroup = new TreeMap<String, Map<TopicPartition, CommittedOffset>>();
-        for (var topic : topics) {
+        var copiedTopics = new HashSet<String>();
+        for (var planned : topics) {
+            var topic = planned.backup();
+            if (planned.action() == Action.CONFIGURE) {
+                copiedTopics.add(topic.name());
+            }
             for (var group : topic.groups().entrySet()) {
                 var offsets = byGroup.computeIfAbsent(group.getKey(), _ -> new HashMap<>());
                 for (var each : group.getValue().entrySet()) {
@@ -219,18 +233,40 @@ public final class BackupRestorer {
                 }
             }
         }
-        var target = new GroupOffsets(admin);
         byGroup.forEach(
                 (group, offsets) -> {
                     listener.onProgress("restoring group " + group);
-                    if (retrier.call(
+                    retrier.run(
                             "restore the offsets of group " + group,
-                            () -> target.advance(group, offsets))) {
-                        listener.onWarning(
-                                "group %s is ahead of the backup in some partitions: its higher offsets were kept"
-                                        .formatted(group));
-                    }
+                            () -> restoreGroup(group, offsets, copiedTopics, missing));
                 });
+    }
+
+    /// @param copiedTopics the topics that an earlier run has filled. Applications may already be
+    ///   using them, so only the offsets that are missing are committed.
+    private void restoreGroup(
+            String group,
+            Map<TopicPartition, CommittedOffset> offsets,
+            Set<String> copiedTopics,
+            MissingGroups missing) {
+        var target = new GroupOffsets(admin);
+        var wanted = new HashMap<>(offsets);
+        if (!copiedTopics.isEmpty()) {
+            target.committed(group).keySet().stream()
+                    .filter(partition -> copiedTopics.contains(partition.topic()))
+                    .forEach(wanted::remove);
+        }
+        try {
+            if (target.advance(group, wanted)) {
+                listener.onWarning(
+                        "group %s is ahead of the backup in some partitions: its higher offsets were kept"
+                                .formatted(group));
+            }
+        } catch (ClientException e) {
+            if (!missing.addIfFull(group, e)) {
+                throw e;
+            }
+        }
     }
 
     /// Replaces the temporary configuration by the real one.

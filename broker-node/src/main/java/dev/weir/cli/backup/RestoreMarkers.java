@@ -27,8 +27,9 @@ final class RestoreMarkers {
     enum Stage {
         /// The topic has its temporary configuration, and holds a prefix of the records.
         COPYING,
-        /// The records and group offsets are complete. The real configuration may be set, so
-        /// retention and compaction may have changed the records.
+        /// The records are complete, and so are the group offsets for which the cluster had memory.
+        /// The real configuration may be set, so retention and compaction may have changed the
+        /// records.
         COPIED
     }
 

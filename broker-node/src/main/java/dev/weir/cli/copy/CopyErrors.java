@@ -14,6 +14,7 @@ public final class CopyErrors {
                     "CORRUPT_BATCH",
                     "DECOMPRESSED_SIZE_EXCEEDED",
                     "FEATURE_LEVEL_TOO_LOW",
+                    "GROUP_FULL",
                     "GROUP_NOT_EMPTY",
                     "HANDSHAKE_FAILED",
                     "INVALID_CONFIG",

@@ -3,6 +3,7 @@ package dev.weir.cli.migrate;
 
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.cli.copy.GroupOffsets;
+import dev.weir.cli.copy.MissingGroups;
 import dev.weir.client.ClientException;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
@@ -15,6 +16,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
@@ -34,7 +36,8 @@ public final class GroupOffsetCopier {
     /// @param groups the number of groups with offsets in the migrated topics that were copied
     /// @param warnings one line for each group that was skipped entirely or in part, with the
     ///   reason
-    public record Result(int groups, List<String> warnings) {}
+    /// @param error present if the target had no memory for some groups
+    public record Result(int groups, List<String> warnings, Optional<String> error) {}
 
     GroupOffsetCopier(WeirClient weir, SourceClusterClient source) {
         this.weir = weir;
@@ -49,6 +52,7 @@ public final class GroupOffsetCopier {
         int groups = 0;
         long deadlineNs = System.nanoTime() + PENDING_OFFSETS_WAIT_NS;
         var warnings = new ArrayList<String>();
+        var missing = new MissingGroups(warnings::add);
         for (var group : groupNames()) {
             var offsets = stableOffsets(group, endOffsets.keySet(), deadlineNs, warnings);
             if (offsets.isEmpty()) {
@@ -62,10 +66,12 @@ public final class GroupOffsetCopier {
                 copy(group, offsets, endOffsets, warnings);
                 groups++;
             } catch (ClientException.Rejected e) {
-                warnings.add("group " + group + ": " + e.getMessage());
+                if (!missing.addIfFull(group, e)) {
+                    warnings.add("group " + group + ": " + e.getMessage());
+                }
             }
         }
-        return new Result(groups, List.copyOf(warnings));
+        return new Result(groups, List.copyOf(warnings), missing.error());
     }
 
     /// Returns the sorted names of the consumer groups, including groups that only commit offsets.
