@@ -13,6 +13,7 @@ import dev.weir.broker.security.RequestedTopic;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.GroupIdValidator;
 import dev.weir.metadata.config.ConfigKeys;
+import dev.weir.metadata.config.GroupConfigKeys;
 import dev.weir.metadata.controller.core.CommandResult.Done;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
@@ -24,7 +25,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 
-/// Alters the configuration of the cluster, brokers, topics and consumer groups. Stateless.
+/// Alters the configuration of the cluster, brokers, topics and consumer groups. Thread-safe.
 ///
 /// A rejected request throws, or fails its stage with, an [ApiException].
 public final class ConfigAdminService {
@@ -33,6 +34,7 @@ public final class ConfigAdminService {
     private final AccessControl access;
     private final EffectiveConfigs configs;
     private final CommandSubmitter submitter;
+    private final GroupConfigShare groupShare;
 
     ConfigAdminService(
             MetadataSource metadata,
@@ -43,6 +45,7 @@ public final class ConfigAdminService {
         this.access = access;
         this.configs = configs;
         this.submitter = submitter;
+        this.groupShare = new GroupConfigShare(access);
     }
 
     /// The resource that a configuration applies to.
@@ -91,13 +94,17 @@ public final class ConfigAdminService {
             SortedMap<String, Optional<String>> values,
             boolean validateOnly,
             RequestContext caller) {
-        var target =
-                new ControllerCommand.ConfigTarget.OfScope(
-                        resolveScope(scope, values.keySet(), caller));
-        return submitter.submit(
-                new ControllerCommand.AlterConfigs(target, values, validateOnly),
-                Done.class,
-                caller);
+        var resolved = resolveScope(scope, values.keySet(), caller);
+        var command =
+                new ControllerCommand.AlterConfigs(
+                        new ControllerCommand.ConfigTarget.OfScope(resolved), values, validateOnly);
+        var image = metadata.image();
+        if (resolved instanceof ConfigScope.Group group
+                && GroupConfigKeys.addsGroup(image.configs(), group, values)) {
+            return groupShare.addGroup(
+                    image, caller, () -> submitter.submit(command, Done.class, caller));
+        }
+        return submitter.submit(command, Done.class, caller);
     }
 
     /// Authorizes a change of `keys`.

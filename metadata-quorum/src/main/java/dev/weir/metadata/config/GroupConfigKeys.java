@@ -15,8 +15,8 @@ import java.util.SortedMap;
 /// outlive its deletion. The keys of share groups and streams groups are stored and returned, but
 /// have no effect, because Weir has no such groups.
 public final class GroupConfigKeys {
-    /// The number of groups that may have values of their own.
-    private static final int MAX_GROUPS = 10_000;
+    /// The number of groups that may have values of their own. Only super users can exceed it.
+    public static final int MAX_GROUPS = 10_000;
 
     private static final String UNUSED = "Stored for compatibility with Kafka. It has no effect.";
 
@@ -113,6 +113,16 @@ public final class GroupConfigKeys {
         return ALL.stream().filter(key -> key.name().equals(name)).findFirst();
     }
 
+    /// Returns whether the changes give a group its first value, so that it counts toward
+    /// [#MAX_GROUPS].
+    public static boolean addsGroup(
+            ConfigsImage configs,
+            ConfigScope.Group group,
+            SortedMap<String, Optional<String>> changes) {
+        return configs.of(group).isEmpty()
+                && changes.values().stream().anyMatch(Optional::isPresent);
+    }
+
     /// Checks the rules that involve more than one value. Each value must be valid by itself.
     ///
     /// @param changes by key; an empty value deletes the group's own
@@ -121,15 +131,6 @@ public final class GroupConfigKeys {
             ConfigsImage configs,
             ConfigScope.Group group,
             SortedMap<String, Optional<String>> changes) {
-        boolean isAdded =
-                configs.of(group).isEmpty()
-                        && changes.values().stream().anyMatch(Optional::isPresent);
-        if (isAdded && configs.groups().size() >= MAX_GROUPS) {
-            return Optional.of(
-                    MAX_GROUPS
-                            + " groups already have a configuration; delete the values of groups"
-                            + " that are no longer used");
-        }
         long sessionMs = valueAfter(SESSION_TIMEOUT_MS, configs, group, changes);
         long heartbeatMs = valueAfter(HEARTBEAT_INTERVAL_MS, configs, group, changes);
         return heartbeatMs < sessionMs

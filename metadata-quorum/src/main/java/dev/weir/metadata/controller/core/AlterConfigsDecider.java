@@ -39,7 +39,16 @@ final class AlterConfigsDecider {
 
     private AlterConfigsDecider() {}
 
-    static ControllerDecision decide(AlterConfigs command, DecisionContext context) {
+    /// @param isBySuperUser whether the author may exceed [GroupConfigKeys#MAX_GROUPS]
+    static ControllerDecision decide(
+            AlterConfigs command, boolean isBySuperUser, DecisionContext context) {
+        if (!isBySuperUser && exceedsGroupLimit(command, context.image())) {
+            return ControllerDecision.reject(
+                    Code.INVALID_CONFIG,
+                    GroupConfigKeys.MAX_GROUPS
+                            + " groups already have a configuration; delete the values of groups"
+                            + " that are no longer used");
+        }
         return switch (command.target()) {
             case ConfigTarget.OfTopic(var name) ->
                     context.image()
@@ -78,6 +87,12 @@ final class AlterConfigsDecider {
         }
         return ControllerDecision.accept(
                 command.validateOnly() ? List.of() : records, new CommandResult.Done());
+    }
+
+    private static boolean exceedsGroupLimit(AlterConfigs command, ClusterImage image) {
+        return command.target() instanceof ConfigTarget.OfScope(ConfigScope.Group group)
+                && GroupConfigKeys.addsGroup(image.configs(), group, command.changes())
+                && image.configs().groups().size() >= GroupConfigKeys.MAX_GROUPS;
     }
 
     private static Optional<ControllerDecision> checkScopeExists(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.metadata.record.MetadataChangeAuthor;
+
 /// Routes each controller command to the class that handles it. Deterministic and free of side
 /// effects.
 final class CommandDispatcher {
@@ -15,11 +17,15 @@ final class CommandDispatcher {
         return switch (command) {
             case ControllerCommand.Attributed(ControllerCommand.AlterReassignments alter, var by) ->
                     AlterReassignmentsDecider.decide(alter, by.isAuthenticatedUser(), context);
+            case ControllerCommand.Attributed(ControllerCommand.AlterConfigs alter, var by) ->
+                    AlterConfigsDecider.decide(
+                            alter, by.kind() == MetadataChangeAuthor.Kind.SUPER_USER, context);
             case ControllerCommand.Attributed(var inner, _) -> route(inner, context);
             case ControllerCommand.CreateTopic create -> CreateTopicDecider.decide(create, context);
             case ControllerCommand.DeleteTopic delete -> DeleteTopicDecider.decide(delete, context);
             case ControllerCommand.AlterTopic alter -> AlterTopicDecider.decide(alter, context);
-            case ControllerCommand.AlterConfigs alter -> AlterConfigsDecider.decide(alter, context);
+            case ControllerCommand.AlterConfigs alter ->
+                    AlterConfigsDecider.decide(alter, false, context);
             case ControllerCommand.GetRegistration(var nodeId) ->
                     RegisterBrokerDecider.currentRegistration(nodeId, context);
             case ControllerCommand.RegisterBroker register ->

@@ -134,6 +134,7 @@ class FeatureLevelTest {
         var changes = new TreeMap<>(Map.of(KEY, Optional.of(value)));
         return AlterConfigsDecider.decide(
                 new AlterConfigs(new ConfigTarget.OfScope(GROUP), changes, validateOnly),
+                false,
                 ControllerFixtures.allLive(image));
     }
 
