@@ -92,7 +92,8 @@ final class DecommissionOperation {
                 ReassignmentPlanner.decommission(usage, nodeId)
                         .withWarnings(voterWarnings(usage.image()));
         TargetValidator.requireSpace(plan);
-        var validated = commands.store(plan.targets(), true);
+        // The controller exempts these moves from the owners' shares only once the node is marked.
+        var validated = commands.withoutAuthor().store(plan.targets(), true);
         if (validateOnly) {
             return validated.thenApply(_ -> status(Stage.NOT_STARTED, usage, plan));
         }

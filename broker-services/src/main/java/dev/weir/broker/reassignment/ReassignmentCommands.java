@@ -67,6 +67,11 @@ record ReassignmentCommands(
                         .thenApply(_ -> metadata.image());
     }
 
+    /// Returns a copy whose commands have no author, so that no user's share applies to them.
+    ReassignmentCommands withoutAuthor() {
+        return new ReassignmentCommands(submitter, executor, Optional.empty(), visibility);
+    }
+
     /// Stores the targets of a plan. Also moves the leadership of the partitions whose replicas are
     /// only reordered, which the controller would do only at its next periodic check.
     CompletionStage<Long> execute(PlacementPlan plan, boolean validateOnly) {

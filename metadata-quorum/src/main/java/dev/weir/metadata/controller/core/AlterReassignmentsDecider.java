@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments;
 import dev.weir.metadata.image.ClusterImage;
@@ -10,6 +11,7 @@ import dev.weir.metadata.record.ReplicasChanged;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /// Handles [AlterReassignments]: stores the target replicas, which [ReassignmentScheduler] then
 /// works towards.
@@ -66,6 +68,7 @@ final class AlterReassignmentsDecider {
             var started =
                     command.targets().entrySet().stream()
                             .filter(entry -> !entry.getValue().isEmpty())
+                            .filter(entry -> !vacatesNode(image, entry.getKey(), entry.getValue()))
                             .map(Map.Entry::getKey)
                             .toList();
             var aboveShare = ReplicaShareValidator.validateReassignment(started, after, context);
@@ -75,6 +78,17 @@ final class AlterReassignmentsDecider {
         }
         return ControllerDecision.accept(
                 command.validateOnly() ? List.of() : records, new CommandResult.Done());
+    }
+
+    /// Returns whether `target` takes a partition off a node that is being decommissioned, without
+    /// adding a replica. No share applies to that, because the remaining nodes must take them all.
+    private static boolean vacatesNode(
+            ClusterImage image, TopicIdPartition id, List<Integer> target) {
+        var state = image.topics().partition(id).orElseThrow();
+        return target.size() <= state.finalReplicas().size()
+                && Stream.concat(state.replicas().stream(), state.finalReplicas().stream())
+                        .filter(node -> !target.contains(node))
+                        .anyMatch(node -> image.brokers().membership(node).isLeaving());
     }
 
     private static int maxReplicasPerBroker(ClusterImage image) {

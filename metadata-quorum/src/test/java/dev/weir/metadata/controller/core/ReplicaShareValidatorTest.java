@@ -66,6 +66,15 @@ class ReplicaShareValidatorTest {
     }
 
     @Test
+    void userCanCreateTopicsAfterASuperUserHasRestoredMoreThanOneShare() {
+        for (int i = 0; i < 5; i++) {
+            assertThat(create(ResourceOwner.SYSTEM, "restored-" + i, 1_800, 1)).isEmpty();
+        }
+
+        assertThat(create(ANNA, "anna", 100, 1)).isEmpty();
+    }
+
+    @Test
     void userCannotFillABrokerByEnlargingTheTopicsOfASuperUser() {
         assertThat(create(ResourceOwner.SYSTEM, "orders", 2_000, 1)).isEmpty();
         for (int i = 0; i < 3; i++) {
@@ -91,6 +100,21 @@ class ReplicaShareValidatorTest {
         assertThat(reassign(Kind.USER, "anna", 0, List.of(1))).isEmpty();
         assertThat(reassign(Kind.SUPER_USER, "more", 1, List.of(1))).isEmpty();
         assertThat(reassign(Kind.USER, "heavy-0", 0, List.of(1, 3))).isEmpty();
+    }
+
+    @Test
+    void operatorCanMoveReplicasBeyondTheShareOffANodeThatIsBeingDecommissioned() {
+        for (int i = 0; i < 4; i++) {
+            assertThat(create(HEAVY, "heavy-" + i, 2_000, 1)).isEmpty();
+        }
+        assertThat(create(HEAVY, "leaving", 1, 2)).isEmpty();
+        assertThat(create(HEAVY, "staying", 1, 3)).isEmpty();
+        var start = ControllerCommand.MembershipChange.START_DECOMMISSION;
+        assertThat(decide(new ControllerCommand.ChangeMembership(2, start, false))).isEmpty();
+
+        assertThat(reassign(Kind.USER, "staying", 0, List.of(1))).isPresent();
+        assertThat(reassign(Kind.USER, "leaving", 0, List.of(3, 1))).isPresent();
+        assertThat(reassign(Kind.USER, "leaving", 0, List.of(1))).isEmpty();
     }
 
     private Optional<CommandRejection> reassign(
