@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.broker.security.authn.LoginFailure;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.LeaderRouting;
@@ -128,7 +129,11 @@ final class ConnectionOptions {
             return Optional.of(describe(handshake));
         }
         if (failure instanceof ClientException e && e.reason().equals("UNAUTHENTICATED")) {
-            return Optional.of(e.getMessage() + " (UNAUTHENTICATED): " + loginRemedy());
+            var remedy =
+                    String.valueOf(e.getMessage()).contains(LoginFailure.USER_BLOCKED.message())
+                            ? "ask an administrator to run 'weir user unblock'"
+                            : loginRemedy();
+            return Optional.of(e.getMessage() + " (UNAUTHENTICATED): " + remedy);
         }
         return Optional.empty();
     }

@@ -10,13 +10,15 @@ import dev.weir.client.WeirClient;
 import picocli.CommandLine.Command;
 
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 
 /// The `weir cluster usage` command, which names the largest owners of each node's memory limits.
 @Command(
         name = "usage",
         description = {
             "Shows how much of each memory limit the nodes use, and the users and clients that hold"
-                    + " the most.",
+                + " the most. The table begins with the largest share, and omits unused limits.",
             "One user or address can hold up to four fifths of a limit; see docs/guides/memory.md."
         },
         footer = {"", "Examples:", "  weir cluster usage", "  weir cluster usage --output json"})
@@ -30,33 +32,56 @@ final class UsageCommand extends ClientCommand {
             out().println(JsonBuilder.object().put("nodes", all));
             return;
         }
+        table(nodes).print(out());
+    }
+
+    /// Returns the rows that use any memory, the largest share of a limit first, followed by the
+    /// nodes that did not report.
+    static TextTable table(List<NodeDescription> nodes) {
+        var rows = new ArrayList<Row>();
+        for (var node : nodes) {
+            node.getResourcesList().forEach(usage -> addRows(rows, node.getNodeId(), usage));
+        }
         var table = new TextTable("NODE", "RESOURCE", "USED", "LIMIT", "OWNER", "HOLDS", "SHARE");
+        rows.stream()
+                .filter(row -> row.bytes() > 0)
+                .sorted(Comparator.comparingDouble(Row::percent).reversed())
+                .forEach(row -> row.addTo(table));
         for (var node : nodes) {
             if (node.getResourcesCount() == 0) {
                 table.add(node.getNodeId(), "unknown", "", "", "", "", "");
             }
-            node.getResourcesList().forEach(usage -> addRows(table, node.getNodeId(), usage));
         }
-        table.print(out());
+        return table;
     }
 
-    private static void addRows(TextTable table, int nodeId, ResourceUsage usage) {
-        var used = FindingText.bytes(usage.getUsedBytes());
-        var limit = FindingText.bytes(usage.getLimitBytes());
+    private static void addRows(List<Row> rows, int nodeId, ResourceUsage usage) {
         var holdings = new ArrayList<>(usage.getOwnersList());
         holdings.addAll(usage.getClientsList());
         if (holdings.isEmpty()) {
-            table.add(nodeId, usage.getResource(), used, limit, "", "", "");
+            rows.add(new Row(nodeId, usage, "", usage.getUsedBytes()));
         }
         for (var holding : holdings) {
+            var owner = ResourceUsageCodec.owner(holding).toString();
+            rows.add(new Row(nodeId, usage, owner, holding.getBytes()));
+        }
+    }
+
+    /// What one owner holds of a resource, or the whole usage of a resource that has no owners.
+    private record Row(int nodeId, ResourceUsage usage, String owner, long bytes) {
+        double percent() {
+            return 100.0 * bytes / Math.max(1, usage.getLimitBytes());
+        }
+
+        void addTo(TextTable table) {
             table.add(
                     nodeId,
                     usage.getResource(),
-                    used,
-                    limit,
-                    ResourceUsageCodec.owner(holding),
-                    FindingText.bytes(holding.getBytes()),
-                    100 * holding.getBytes() / Math.max(1, usage.getLimitBytes()) + "%");
+                    FindingText.bytes(usage.getUsedBytes()),
+                    FindingText.bytes(usage.getLimitBytes()),
+                    owner,
+                    owner.isEmpty() ? "" : FindingText.bytes(bytes),
+                    (long) percent() + "%");
         }
     }
 

@@ -18,7 +18,9 @@ final class UserBlockCommands {
             description = {
                 "Disconnects a user from all nodes and refuses its logins, whether it has a"
                         + " certificate, a password, a token or a console session.",
-                "The user's ACLs and data remain. A super user cannot be blocked."
+                "The user's ACLs and data remain. A super user such as admin is not affected:"
+                        + " blocking its name succeeds, but applies only to an ordinary user with"
+                        + " the same name."
             },
             footer = {
                 "",
