@@ -246,7 +246,8 @@ final class AclOptions {
         for (var type :
                 List.of(
                         AclResourceType.ACL_RESOURCE_TYPE_TOPIC,
-                        AclResourceType.ACL_RESOURCE_TYPE_GROUP)) {
+                        AclResourceType.ACL_RESOURCE_TYPE_GROUP,
+                        AclResourceType.ACL_RESOURCE_TYPE_TRANSACTIONAL_ID)) {
             add(acls, type, List.of(Acl.WILDCARD), AclOperation.ACL_OPERATION_DESCRIBE);
         }
         return acls;

@@ -9,14 +9,19 @@ import dev.weir.broker.TestCertificates;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.security.TestAcls;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.WeirClient;
 import dev.weir.testkit.Await;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -27,6 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -105,6 +112,40 @@ class DelegatedAdministrationTest {
                         + " max.message.bytes=0",
                 "topic alter __weir_audit --replication-factor 1",
                 "cluster audit");
+    }
+
+    @Test
+    void operatorAbortsTheTransactionOfABlockedUserButCannotUseItsId() {
+        var oncall = user("oncall");
+        var teller = user("teller");
+        admin("topic create ledger");
+        admin("acl grant oncall --role operator");
+        admin("acl grant teller --write ledger --transactional-id teller-1");
+        var config = new HashMap<>(KafkaTlsSettings.of(address(), teller));
+        config.put("transactional.id", "teller-1");
+        var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
+        try {
+            producer.initTransactions();
+            producer.beginTransaction();
+            var _ = producer.send(new ProducerRecord<>("ledger", "open"));
+            producer.flush();
+            as(oncall, "user block teller").succeeded();
+        } finally {
+            producer.close(Duration.ZERO);
+        }
+        assertRefused(teller, "'weir user unblock'", "user whoami");
+
+        CliRunResult.await(
+                () -> as(oncall, "transaction list --open-for 0"), out -> out.contains("teller-1"));
+        assertRefused(user("bystander"), "not authorized", "transaction abort teller-1");
+        assertThat(as(oncall, "transaction abort teller-1").succeeded()).contains("aborted");
+
+        try (var client =
+                WeirClient.connect(
+                        ConnectionConfig.ofProfile(oncall).withBootstrapServers(address()))) {
+            assertThatThrownBy(() -> client.transactions("teller-1").close())
+                    .hasMessageContaining("not authorized");
+        }
     }
 
     @Test

@@ -63,6 +63,12 @@ public final class AccessControl {
         }
     }
 
+    /// Returns whether the caller has `ALTER` or `OPERATE` on the cluster.
+    public boolean mayOperate(RequestContext caller) {
+        return allows(caller, Operation.ALTER, CLUSTER)
+                || allows(caller, Operation.OPERATE, CLUSTER);
+    }
+
     /// Checks that the caller is a super user, a node, or a client of an open listener.
     ///
     /// @param action completes "is not authorized to"

@@ -138,15 +138,18 @@ public final class TransactionService {
     }
 
     /// Aborts the current transaction of a transactional id for an operator, without fencing its
-    /// application. The caller needs `WRITE` on the id.
+    /// application. The caller needs `WRITE` on the id, or `ALTER` or `OPERATE` on the cluster.
     ///
     /// @return the identity of the aborted transaction; empty if none was reported open, or it
     ///   ended first
     public CompletableFuture<Optional<ProducerIdentity>> abortCurrent(
             String id, RequestContext caller) {
-        return local.authorize(id, Operation.WRITE, caller)
-                .thenCompose(_ -> describe(id, self().withDeadline(caller.deadlineMs())))
-                .thenCompose(found -> abortIfOpen(found, caller));
+        var node = self().withDeadline(caller.deadlineMs());
+        // The coordinator requires WRITE, which would also let an operator take over the id.
+        var requester = access.mayOperate(caller) ? node : caller;
+        return local.authorize(id, Operation.WRITE, requester)
+                .thenCompose(_ -> describe(id, node))
+                .thenCompose(found -> abortIfOpen(found, requester));
     }
 
     /// Ending the epoch of an idle application would abort its next transaction.

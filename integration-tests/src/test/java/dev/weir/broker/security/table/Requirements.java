@@ -84,7 +84,9 @@ final class Requirements {
                         .note("Lists only transactional ids with `DESCRIBE`."),
                 grpc("TransactionService/DescribeTransaction", "DESCRIBE transactional_id")
                         .note(VISIBLE_TOPICS),
-                grpc("TransactionService/AbortTransaction", "WRITE transactional_id"));
+                grpc(
+                        "TransactionService/AbortTransaction",
+                        "WRITE transactional_id or " + OPERATE));
     }
 
     private static List<Requirement> grpcStatus() {
