@@ -49,7 +49,7 @@ public final class ConnectionAdmission {
 
     /// A user with fewer connections is refused only at the limit, so that small limits can be
     /// reached.
-    private static final int MIN_USER_SHARE = 16;
+    private static final int CONNECTIONS_EXEMPT_FROM_SHARE = 16;
 
     /// Several times the most that a pending connection can hold.
     private static final long HEAP_BYTES_PER_PENDING = 1 << 20;
@@ -203,20 +203,25 @@ public final class ConnectionAdmission {
     /// Counts a connection toward the limit, unless that refuses it.
     synchronized boolean tryAcquire(Principal principal, InetAddress network) {
         var owner = ownerOf(principal, network);
-        boolean fits;
+        if (!fitsConnectionLimit(principal, owner) || !tryCharge(owner)) {
+            return false;
+        }
+        admitted.add(owner, 1);
+        return true;
+    }
+
+    @GuardedBy("this")
+    private boolean fitsConnectionLimit(Principal principal, ResourceOwner owner) {
         if (!(principal instanceof Principal.User)) {
-            fits = admitted.used() < maxConnections + SUPER_USER_RESERVE;
-        } else if ((principal.equals(Principal.ANONYMOUS) && !isLoginRequired)
-                || admitted.usedBy(owner) < MIN_USER_SHARE) {
-            fits = admitted.used() < maxConnections;
-        } else {
-            fits = admitted.admits(owner, 1);
+            return admitted.used() < maxConnections + SUPER_USER_RESERVE;
         }
-        fits = fits && tryCharge(owner);
-        if (fits) {
-            admitted.add(owner, 1);
+        if (principal.equals(Principal.ANONYMOUS) && !isLoginRequired) {
+            return admitted.used() < maxConnections;
         }
-        return fits;
+        if (admitted.usedBy(owner) < CONNECTIONS_EXEMPT_FROM_SHARE) {
+            return admitted.used() < maxConnections;
+        }
+        return admitted.admits(owner, 1);
     }
 
     /// An owner with few connections gets another even if its requests have used up its share.
@@ -226,7 +231,8 @@ public final class ConnectionAdmission {
             return true;
         }
         var share = memory.forOwner(owner);
-        if (owner.equals(ResourceOwner.SYSTEM) || admitted.usedBy(owner) < MIN_USER_SHARE) {
+        if (owner.equals(ResourceOwner.SYSTEM)
+                || admitted.usedBy(owner) < CONNECTIONS_EXEMPT_FROM_SHARE) {
             share.charge(connectionBytes);
             return true;
         }

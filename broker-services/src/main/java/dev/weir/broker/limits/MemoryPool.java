@@ -322,11 +322,19 @@ final class MemoryPool {
 
     @GuardedBy("this")
     private boolean tryGrant(Demand demand) {
+        return tryGrantWithinShare(demand) || tryGrantAsExcess(demand);
+    }
+
+    private static boolean isCompleteSystemRequest(Demand demand) {
+        return demand.owner().kind() == ResourceOwner.Kind.SYSTEM && demand.request() == null;
+    }
+
+    @GuardedBy("this")
+    private boolean tryGrantWithinShare(Demand demand) {
         var owner = demand.owner();
         long bytes = demand.bytes();
-        boolean isSystem = owner.kind() == ResourceOwner.Kind.SYSTEM && demand.request() == null;
         boolean fits =
-                isSystem
+                isCompleteSystemRequest(demand)
                         ? fitsLimit(held.sharedBytes(), bytes)
                         : fitsShare(owner, demand.neededBytes());
         if (fits && (demand.isResident() || tryAddToParent(owner, bytes, demand.neededBytes()))) {
@@ -334,7 +342,15 @@ final class MemoryPool {
             return true;
         }
         isParentFull |= fits;
-        if ((isSystem && !fitsLimit(held.usedBy(owner), bytes)) || !mayExceed(demand)) {
+        return false;
+    }
+
+    @GuardedBy("this")
+    private boolean tryGrantAsExcess(Demand demand) {
+        var owner = demand.owner();
+        long bytes = demand.bytes();
+        if ((isCompleteSystemRequest(demand) && !fitsLimit(held.usedBy(owner), bytes))
+                || !mayExceed(demand)) {
             return false;
         }
         if (!demand.isResident() && !tryAddExcessToParent(demand)) {

@@ -160,6 +160,19 @@ public final class RequestScheduler {
                 .computeIfAbsent(owner.clientId(), _ -> new ArrayDeque<>());
     }
 
+    /// Takes an owner's requests out of the rotation. The queue is empty if none was waiting.
+    private Queue<Runnable> removeQueueOf(ResourceOwner owner) {
+        var clients = waiting.get(owner.withoutClientId());
+        if (clients == null) {
+            return new ArrayDeque<>();
+        }
+        var requests = clients.remove(owner.clientId());
+        if (clients.isEmpty()) {
+            waiting.remove(owner.withoutClientId());
+        }
+        return requests == null ? new ArrayDeque<>() : requests;
+    }
+
     void time(@Nullable Supplier<ResourceOwner> owner, Runnable work) {
         if (isTiming) {
             work.run();
@@ -195,13 +208,7 @@ public final class RequestScheduler {
         if (previous == null || paused.containsKey(owner)) {
             return;
         }
-        var requests = queueOf(owner);
-        waiting.computeIfPresent(
-                owner.withoutClientId(),
-                (_, clients) -> {
-                    clients.remove(owner.clientId());
-                    return clients.isEmpty() ? null : clients;
-                });
+        var requests = removeQueueOf(owner);
         paused.put(owner, requests);
         long durationNs = Math.min(previous.durationNs, request.durationNs);
         timer.schedule(

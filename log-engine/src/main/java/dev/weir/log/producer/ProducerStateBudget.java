@@ -378,7 +378,9 @@ public final class ProducerStateBudget {
     synchronized void update(int tag, Charge before, Charge after) {
         var account = accounts.computeIfAbsent(tag, Account::new);
         long change = after.bytes() - before.bytes() + (account.bytes == 0 ? ACCOUNT_BYTES : 0);
-        if (account.bytes + change == ACCOUNT_BYTES) {
+        // An account without producers holds only its own overhead.
+        boolean isNowEmpty = account.bytes + change == ACCOUNT_BYTES;
+        if (isNowEmpty) {
             change -= ACCOUNT_BYTES;
             accounts.remove(tag);
         }
