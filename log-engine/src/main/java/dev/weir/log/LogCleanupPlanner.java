@@ -157,7 +157,7 @@ final class LogCleanupPlanner {
                         new CompactionTask.Parameters(
                                 retained,
                                 config.compaction().offsetMapBytes(),
-                                config.segmentBytes(),
+                                log.mergedSegmentBytes(),
                                 config.indexIntervalBytes(),
                                 tombstoneRetentionMs,
                                 log.producers().lastOffsets(),

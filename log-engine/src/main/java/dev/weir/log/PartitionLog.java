@@ -104,13 +104,18 @@ public final class PartitionLog implements AutoCloseable {
                         directory.recoveryPoint(partition), mode, config.indexIntervalBytes());
         var opening = RecoveredLog.open(directory.files(partition), request, nowMs);
         var log = new PartitionLog(directory, partition, opening, config);
-        if (mode == RecoveryMode.DROP_UNVERIFIED) {
-            var proved = Math.max(request.recoveryPoint(), log.logStartOffset());
-            log.recoveryReport = opening.report().truncatedTo(log.truncateTo(proved));
+        try {
+            if (mode == RecoveryMode.DROP_UNVERIFIED) {
+                var proved = Math.max(request.recoveryPoint(), log.logStartOffset());
+                log.recoveryReport = opening.report().truncatedTo(log.truncateTo(proved));
+            }
+            directory.lowerRecoveryPoint(partition, log.logEndOffset());
+            directory.onLogOpened(log);
+            return log;
+        } catch (RuntimeException e) {
+            log.log.closeWithoutFlush();
+            throw e;
         }
-        directory.lowerRecoveryPoint(partition, log.logEndOffset());
-        directory.onLogOpened(log);
-        return log;
     }
 
     /// Returns what recovery found and repaired during [#open]. Thread-safe.

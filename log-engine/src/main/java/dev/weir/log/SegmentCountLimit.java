@@ -44,12 +44,16 @@ public final class SegmentCountLimit {
         count.addAndGet(change);
     }
 
+    /// Returns whether a log may have more segments, however small they are.
+    boolean isWithinShare(SegmentList segments) {
+        int counted = countOf(segments);
+        return counted == 0 || counted < SHARE_FACTOR * (maxSegments - count.get());
+    }
+
     /// Returns whether a log may seal its active segment, which is the last of `segments`.
     boolean mayRoll(SegmentList segments) {
         var all = segments.all();
-        int counted = countOf(segments);
-        return counted == 0
-                || counted < SHARE_FACTOR * (maxSegments - count.get())
+        return isWithinShare(segments)
                 || all.subList(all.size() - UNCOUNTED_SEGMENTS - 1, all.size()).stream()
                         .anyMatch(segment -> segment.sizeBytes() >= LARGE_SEGMENT_BYTES);
     }

@@ -154,7 +154,21 @@ final class SegmentedLog {
 
     /// Returns whether the active segment may be sealed; see [SegmentCountLimit].
     boolean mayRoll() {
-        return directory.segmentCount().mayRoll(segments);
+        return directory.segmentCount().mayRoll(segments) || isCompactedUpToActiveSegment();
+    }
+
+    /// Such a log needs a new sealed segment for its next compaction, which merges it again.
+    private boolean isCompactedUpToActiveSegment() {
+        return config.compaction().isEnabled()
+                && compactionFile.state().cleanedEndOffset()
+                        >= segments.all().getLast().baseOffset();
+    }
+
+    /// Returns the size up to which compaction merges segments.
+    int mergedSegmentBytes() {
+        return directory.segmentCount().isWithinShare(segments)
+                ? config.segmentBytes()
+                : Math.max(config.segmentBytes(), SegmentCountLimit.LARGE_SEGMENT_BYTES);
     }
 
     /// Returns the exclusive end of the appended records. Thread-safe.

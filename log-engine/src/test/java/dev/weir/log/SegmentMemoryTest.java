@@ -7,6 +7,7 @@ import static dev.weir.log.LogFixture.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.journal.JournalConfig;
 import dev.weir.log.recovery.LogScrubber;
 import dev.weir.log.segment.IndexMemoryLimit;
@@ -90,6 +91,79 @@ class SegmentMemoryTest {
 
         assertThat(result.repairedRanges()).isEqualTo(1);
         assertReadable(log, written);
+    }
+
+    @Test
+    void readAndRepairUseTheEntriesInTheSidecar() {
+        var directory = fixture.open(LIMITED.withMaxSegmentHeapBytes(1), Runnable::run);
+        var log = open(directory, 0, INDEX_EVERY_BATCH);
+        var written = fill(directory, log);
+        log.close();
+        log = open(directory, 0, INDEX_EVERY_BATCH);
+        assertThat(entryCount(directory)).isLessThan(50);
+
+        // An offset in the first batch. Only the index can show that it is corrupt.
+        disk.corruptCache(LogFixture.files(directory).log(0), 7, 0x40);
+        var result = log.read(100, 1, BATCHES, true);
+
+        assertThat(((ReadResult.Batches) result).slice().buffer()).isEqualTo(written.get(100));
+        assertThat(log.scrub().isCorrupt()).isFalse();
+        var requested = new ArrayList<Long>();
+        LogScrubber.RepairReader replica =
+                (offset, _) -> {
+                    requested.add(offset);
+                    return Optional.of(written.get((int) offset).duplicate());
+                };
+        var _ = log.scrub().scan(0, new LogScrubber.Options(replica, _ -> {}, 0, 0));
+        assertThat(requested).containsExactly(0L);
+        assertReadable(log, written);
+    }
+
+    @Test
+    void downsampledIndexSufficesIfTheSidecarIsCorruptOrDeleted() {
+        var directory = fixture.open(LIMITED.withMaxSegmentHeapBytes(1), Runnable::run);
+        var log = open(directory, 0, INDEX_EVERY_BATCH);
+        var written = fill(directory, log);
+        log.settle();
+        var sidecar = LogFixture.files(directory).sidecar(0);
+
+        for (int position = 100; position < 90_000; position += 97) {
+            disk.corruptCache(sidecar, position, 0x10);
+        }
+        assertThat(LogFixture.batches(log, 0, 20_000)).isEqualTo(written);
+        disk.delete(sidecar);
+        assertThat(LogFixture.batches(log, 0, 20_000)).isEqualTo(written);
+
+        assertThat(log.scrub().isCorrupt()).isFalse();
+        assertThat(directory.failure()).isEmpty();
+    }
+
+    @Test
+    void compactionContinuesAndMergesSegmentsAtTheLimit() {
+        var directory = fixture.open(LIMITED.withMaxSegmentHeapBytes(1), Runnable::run);
+        var config =
+                new LogConfig(
+                        100,
+                        1,
+                        200,
+                        true,
+                        RetentionPolicy.FOREVER,
+                        new CompactionConfig(true, 0, 0, 1, 1 << 12));
+        var log = open(directory, 0, config);
+
+        for (int i = 0; i < 20; i++) {
+            log.append(batch("value", 1), 0, i);
+            var _ = log.sealForCompaction(i + 1);
+            var _ = LogFixture.flush(log);
+            var task =
+                    log.beginCompaction(Long.MAX_VALUE, i + 1, true, () -> true, _ -> {})
+                            .orElseThrow();
+            do {
+                task.run();
+            } while (log.complete(task));
+
+            assertThat(log.segments()).hasSizeLessThanOrEqualTo(3);
+        }
     }
 
     @Test

@@ -250,10 +250,19 @@ public final class LogRecovery {
                                 each.action()));
         var _ =
                 IndexMemoryLimit.downsample(
-                        decisions.stream().map(each -> each.scan().index()).toList(),
+                        decisions.stream()
+                                .filter(each -> !spansRecoveryPoint(each))
+                                .map(each -> each.scan().index())
+                                .toList(),
                         index -> index.view().storedCount(),
                         (index, intervalBytes) -> index.downsample(intervalBytes, 1),
                         maxEntries);
+    }
+
+    /// A [TailRewriter] needs the entry closest to the recovery point.
+    private boolean spansRecoveryPoint(SegmentDecision segment) {
+        return segment.baseOffset() < request.recoveryPoint()
+                && segment.scan().end().offset() > request.recoveryPoint();
     }
 
     private SegmentRecoveryScanner.Result scan(long base, long next, boolean fullScan) {

@@ -273,6 +273,8 @@ public final class LogScrubber {
                 if (following == null) {
                     break;
                 }
+                // The ranges overlap if the index has just lost the entry between them.
+                isComplete &= following.from().equals(part.to());
                 last = following;
                 var _ = readAndVerify(last);
             }

@@ -23,7 +23,7 @@ public record ChecksummedBatchRange(Entry from, Entry to) {
     private static final int MAX_FLIPPED_BITS = 3;
 
     /// Returns the smallest range that contains the given byte positions, limited to the segment's
-    /// settled data (see [LogSegment#settle]). Thread-safe.
+    /// settled data (see [LogSegment#settle]). Thread-safe; may block on disk I/O.
     ///
     /// @param fromPosition the start position, inclusive
     /// @param toPosition the end position, exclusive; above `fromPosition`
@@ -31,13 +31,16 @@ public record ChecksummedBatchRange(Entry from, Entry to) {
     public static Optional<ChecksummedBatchRange> covering(
             LogSegment segment, int fromPosition, int toPosition) {
         var snapshot = segment.settledIndex();
-        return snapshot == null || fromPosition >= snapshot.end().position()
-                ? Optional.empty()
-                : Optional.of(
-                        covering(
-                                snapshot,
-                                fromPosition,
-                                Math.min(toPosition, snapshot.end().position())));
+        if (snapshot == null || fromPosition >= snapshot.end().position()) {
+            return Optional.empty();
+        }
+        int endPosition = Math.min(toPosition, snapshot.end().position());
+        var complete =
+                segment.withStoredEntries(
+                        snapshot,
+                        entry -> entry.position() > fromPosition,
+                        endPosition - fromPosition);
+        return Optional.of(covering(complete, fromPosition, endPosition));
     }
 
     static ChecksummedBatchRange covering(

@@ -16,8 +16,8 @@ import java.util.function.ToIntFunction;
 /// An index has an entry for every few KiB of batches, so the indexes of a large disk would not fit
 /// the heap. When they reach the limit, they are *downsampled*: only one entry remains for each
 /// interval of a segment, and the interval doubles until the indexes fit. Any subset of the entries
-/// is a valid index, because their checksums and timestamps are cumulative. A read of old data then
-/// verifies more bytes than it returns. Entries that are already in a sidecar stay there.
+/// is a valid index, because their checksums and timestamps are cumulative. The sidecars keep all
+/// entries, and a read or a repair looks up those that it needs.
 ///
 /// Thread-safe.
 public final class IndexMemoryLimit {
@@ -25,7 +25,8 @@ public final class IndexMemoryLimit {
     /// The heap for one entry, including the references to it.
     public static final int ENTRY_BYTES = 48;
 
-    /// Beyond this interval reads would be too slow, so the indexes may exceed the limit instead.
+    /// Limits what a read must verify if its sidecar is unreadable, and what a search scans. The
+    /// indexes may exceed the limit instead.
     static final int MAX_INTERVAL_BYTES = 4 << 20;
 
     private static final int MIN_INTERVAL_BYTES = 1 << 10;

@@ -15,6 +15,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /// One segment of a partition's log: a file of record batches in offset order, with its index. A
@@ -232,13 +233,15 @@ public final class LogSegment {
     }
 
     /// Keeps one index entry for each interval, also in the snapshots of the index. Does nothing
-    /// while the segment is being truncated or repaired. Thread-safe; does not block.
+    /// while the segment is being truncated or repaired. Thread-safe.
     void downsampleIndex(int intervalBytes) {
         if (!endLock.tryLock()) {
             return;
         }
         try {
-            int tailCount = sealed ? 1 : KEPT_TAIL_ENTRIES;
+            // An entry that has not reached the sidecar could not be read back.
+            int tailCount =
+                    Math.max(sealed ? 1 : KEPT_TAIL_ENTRIES, sidecar.pendingEntries(index.view()));
             UnaryOperator<SegmentIndex.View> downsample =
                     view -> view.downsampled(intervalBytes, tailCount);
             index.downsample(intervalBytes, tailCount);
@@ -256,6 +259,33 @@ public final class LogSegment {
         } finally {
             endLock.unlock();
         }
+    }
+
+    /// Returns `snapshot` with the entries that downsampling has removed from some of its batches,
+    /// as far as the sidecar has them. Thread-safe; blocks on disk I/O if the index is downsampled.
+    ///
+    /// @param isAfterStart whether an entry lies after the start of those batches
+    /// @param spanBytes their size
+    IndexSnapshot withStoredEntries(
+            IndexSnapshot snapshot, Predicate<SegmentIndex.Entry> isAfterStart, int spanBytes) {
+        if (!index.isDownsampled()) {
+            return snapshot;
+        }
+        var stored = sidecar.readEntriesAround(isAfterStart, spanBytes);
+        return snapshot.map(view -> view.merged(stored, snapshot.end().position()));
+    }
+
+    /// Returns the last index entry at or below `offset`, even if downsampling has removed it.
+    /// Thread-safe; blocks on disk I/O if the index is downsampled.
+    SegmentIndex.Entry floorEntry(long offset) {
+        var view = index.view();
+        if (index.isDownsampled()) {
+            view =
+                    view.merged(
+                            sidecar.readEntriesAround(entry -> entry.offset() > offset, 0),
+                            sizeBytes);
+        }
+        return view.floorOffset(offset);
     }
 
     /// Returns whether the segment is sealed or has settled data (see [#settle]). Thread-safe.
@@ -412,12 +442,14 @@ public final class LogSegment {
     public boolean rebuildChecksums(ChecksummedBatchRange part, ByteBuffer copy) {
         endLock.lock();
         try {
-            var current = sealedIndex;
-            if (!sealed
-                    || current == null
-                    || !ChecksummedBatchRange.covering(
-                                    current, part.from().position(), part.from().position() + 1)
-                            .equals(part)) {
+            var last = sealedIndex;
+            if (!sealed || last == null) {
+                return false;
+            }
+            var current = withStoredEntries(last, _ -> true, sizeBytes);
+            if (!ChecksummedBatchRange.covering(
+                            current, part.from().position(), part.from().position() + 1)
+                    .equals(part)) {
                 return false;
             }
             var rebuilt = new ChecksumRebuilder(this, current).rebuildFrom(part, copy);

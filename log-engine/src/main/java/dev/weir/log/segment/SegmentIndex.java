@@ -32,6 +32,7 @@ public final class SegmentIndex {
     private final int intervalBytes;
     private final ChainedChecksum chainedChecksum = new ChainedChecksum();
     private volatile View view;
+    private volatile boolean isDownsampled;
     private int chain;
     private long maxTimestampMs = NO_TIMESTAMP;
 
@@ -63,7 +64,17 @@ public final class SegmentIndex {
 
     /// See [View#downsampled]. Thread-safe.
     public synchronized void downsample(int minIntervalBytes, int keptTailCount) {
-        view = view.downsampled(minIntervalBytes, keptTailCount);
+        var before = view;
+        var after = before.downsampled(minIntervalBytes, keptTailCount);
+        if (after.count() < before.count()) {
+            isDownsampled = true;
+            view = after;
+        }
+    }
+
+    /// Returns whether [#downsample] has ever removed an entry. Thread-safe.
+    boolean isDownsampled() {
+        return isDownsampled;
     }
 
     /// Replaces the entries after their checksums have been rebuilt.
@@ -165,6 +176,26 @@ public final class SegmentIndex {
                 }
             }
             return keptCount == count ? this : new View(Arrays.copyOf(kept, keptCount), keptCount);
+        }
+
+        /// Returns a view that also has those of `others` that lie below `endPosition`.
+        ///
+        /// @param others entries of the same segment, by ascending position
+        View merged(List<Entry> others, int endPosition) {
+            var all = new Entry[count + others.size()];
+            int allCount = 0;
+            int own = 0;
+            for (var other : others) {
+                while (own < count && entries[own].position() <= other.position()) {
+                    all[allCount++] = entries[own++];
+                }
+                if (other.position() > all[allCount - 1].position()
+                        && other.position() < endPosition) {
+                    all[allCount++] = other;
+                }
+            }
+            System.arraycopy(entries, own, all, allCount, count - own);
+            return new View(all, allCount + count - own);
         }
 
         /// Returns the size of [#stored].

@@ -37,6 +37,9 @@ public final class SegmentReader {
     /// The size from which a read is copied instead of being served from the mapping.
     static final int MIN_COPY_BYTES = 64 * 1024;
 
+    /// The excess that a read may verify before it looks for closer index entries in the sidecar.
+    private static final int MAX_EXCESS_BYTES = 128 * 1024;
+
     private SegmentReader() {}
 
     /// The parameters of a read.
@@ -57,8 +60,8 @@ public final class SegmentReader {
     /// recently written by this process and is normally in the page cache, so this rarely blocks on
     /// disk I/O.
     ///
-    /// @return empty if the data is not mapped or the segment is corrupt; an empty slice if there
-    ///   are no batches between the offset and the limit
+    /// @return empty if the data or its index is not in memory, or the segment is corrupt; an empty
+    ///   slice if there are no batches between the offset and the limit
     public static Optional<LogSlice> readRecent(
             SegmentContext context, LogSegment segment, Request request) {
         if (segment.isCorrupt()) {
@@ -85,6 +88,9 @@ public final class SegmentReader {
         var keep = false;
         try {
             var settled = settledIndexAt(segment, request.offset());
+            if (settled != null && needsStoredEntries(segment, settled, request)) {
+                return Optional.empty();
+            }
             if (settled != null) {
                 return Optional.of(
                         region.sizeBytes() < settled.end().position()
@@ -211,6 +217,19 @@ public final class SegmentReader {
                 : null;
     }
 
+    /// Returns whether downsampling has left the entries around a read of settled data far apart.
+    private static boolean needsStoredEntries(
+            LogSegment segment, LogSegment.IndexSnapshot settled, Request request) {
+        if (!segment.index().isDownsampled()) {
+            return false;
+        }
+        int start = settled.entries().floorOffset(request.offset()).position();
+        int afterStart = ChecksummedBatchRange.covering(settled, start, start + 1).to().position();
+        int end = (int) Math.min(settled.end().position(), (long) afterStart + request.maxBytes());
+        int afterEnd = ChecksummedBatchRange.covering(settled, start, end).to().position();
+        return (afterStart - start) + (afterEnd - end) > MAX_EXCESS_BYTES;
+    }
+
     /// Reads settled data. The read is extended to index entries on both sides, so that it can be
     /// verified against their checksums.
     ///
@@ -221,12 +240,19 @@ public final class SegmentReader {
             Request request,
             BatchHeaderReader headers,
             @Nullable MappedRegion mapping) {
-        var snapshot = Objects.requireNonNull(segment.settledIndex());
+        var settled = Objects.requireNonNull(segment.settledIndex());
+        var snapshot =
+                needsStoredEntries(segment, settled, request)
+                        ? segment.withStoredEntries(
+                                settled,
+                                entry -> entry.offset() > request.offset(),
+                                request.maxBytes())
+                        : settled;
         var end = snapshot.end().position();
         if (end == 0) {
             return BufferLogSlice.empty(request.offset());
         }
-        var extent = findExtent(headers, segment.index().view(), end, request);
+        var extent = findExtent(headers, snapshot.entries(), end, request);
         var walkedFrom = snapshot.entries().floorOffset(request.offset()).position();
         var readTo = Math.max(walkedFrom + 1, extent.position() + extent.bytes());
         var range = ChecksummedBatchRange.covering(snapshot, walkedFrom, readTo);
@@ -238,7 +264,7 @@ public final class SegmentReader {
             buffer.flip();
             var valid = extent;
             if (!range.isIntact(buffer)) {
-                if (!snapshot.equals(segment.settledIndex())) {
+                if (!settled.equals(segment.settledIndex())) {
                     // The segment was truncated and trimmed concurrently.
                     return readSettled(context, segment, request, headers, mapping);
                 }
@@ -455,7 +481,7 @@ public final class SegmentReader {
     /// Blocks on I/O.
     public static boolean hasIntactHeadersAt(
             SegmentContext context, LogSegment segment, long offset) {
-        int position = segment.index().view().floorOffset(offset).position();
+        int position = segment.floorEntry(offset).position();
         var range = ChecksummedBatchRange.covering(segment, position, position + 1).orElse(null);
         if (range == null) {
             return true;
@@ -476,7 +502,7 @@ public final class SegmentReader {
     public static SegmentIndex.Entry findTruncationPoint(
             SegmentContext context, LogSegment segment, long offset) {
         var end = segment.sizeBytes();
-        var from = segment.index().view().floorOffset(offset);
+        var from = segment.floorEntry(offset);
         var chain = from.chain();
         var maxTimestampMs = from.maxTimestampMs();
         var position = from.position();

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 
 /// Reads and writes a segment's sidecar: the append-only file next to its `.log` file that stores
 /// the segment's identity, index entries and end. It takes the place of Kafka's `.index` and
@@ -86,6 +87,17 @@ public final class SegmentSidecar implements AutoCloseable {
                             (int) Math.min(file.sizeBytes(), SidecarContent.MAX_SIZE_BYTES));
             file.read(0, bytes);
             return SidecarContent.decode(bytes.flip());
+        }
+    }
+
+    /// See [SidecarSearch#entriesAround]. Returns no entries if the file cannot be read.
+    List<Entry> readEntriesAround(Predicate<Entry> isAfterStart, int spanBytes) {
+        try (var stored = disk.open(path)) {
+            return new SidecarSearch(stored, identity.nonce())
+                    .entriesAround(isAfterStart, spanBytes);
+        } catch (LogException _) {
+            // The entries in memory suffice, and another check reports a lost file.
+            return List.of();
         }
     }
 

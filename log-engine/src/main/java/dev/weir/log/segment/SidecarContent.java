@@ -137,6 +137,15 @@ public record SidecarContent(
                 new SidecarContent(identity, entries, end, isSealed, at == bytes.limit()));
     }
 
+    /// Returns the index entry in the record at `at`, or `null` if that is another kind of record
+    /// or is corrupt.
+    static @Nullable Entry decodeEntry(ByteBuffer bytes, int at, long nonce) {
+        return bytes.getInt(at) == ENTRY
+                        && bytes.getInt(at + RECORD_CRC_OFFSET) == recordCrc(bytes, at, nonce)
+                ? entryAt(bytes, at)
+                : null;
+    }
+
     private static boolean follows(
             int kind, Entry entry, List<Entry> entries, @Nullable Entry end) {
         if (entry.position() < 0 || entry.offset() < 0) {
