@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +76,7 @@ final class MembershipManager {
     /// coordinator removes a member soon after its stream ends, and a node that seems unresponsive
     /// may only be slow. These streams therefore stay open until another one has taken over.
     @GuardedBy("this")
-    private final Queue<JoinStream> abandoned = new ArrayDeque<>();
+    private final Deque<JoinStream> abandoned = new ArrayDeque<>();
 
     private volatile boolean isChanged;
     private volatile boolean isClosed;
@@ -210,7 +210,8 @@ final class MembershipManager {
             }
             int keptCount = member.isRejoining() ? MAX_ABANDONED_STREAMS : 0;
             while (abandoned.size() > keptCount) {
-                abandoned.remove().cancel();
+                // The oldest stream is the one most likely to hold the membership.
+                abandoned.removeLast().cancel();
             }
         }
         completions.forEach(Runnable::run);
