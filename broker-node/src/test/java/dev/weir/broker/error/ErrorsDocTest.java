@@ -45,8 +45,6 @@ class ErrorsDocTest {
                             "requires a node with certificates; see GrpcAuthenticationTest",
                             ErrorReason.NOT_COORDINATOR,
                             "requires a second node that takes over a group",
-                            ErrorReason.GROUP_FULL,
-                            "requires thousands of members; ConsumerGroupTest covers the limit",
                             ErrorReason.UNSUPPORTED,
                             "requires nodes of two different versions",
                             ErrorReason.INTERNAL_ERROR,
