@@ -163,8 +163,10 @@ public final class ResourceOwnerMonitor {
         share.add(ResourceOwner.SYSTEM, Math.max(0, usage.usedBytes() - holding.amount()));
         long probeBytes = Math.max(1, usage.limitBytes() / PROBE_DIVISOR);
         // New groups are refused before their owner has used up its share, except for super users.
-        return usage.resource().equals(GroupMemoryBudget.RESOURCE)
-                        && holding.owner().kind() != ResourceOwner.Kind.SYSTEM
+        boolean hasGrowthReserve =
+                usage.resource().equals(GroupMemoryBudget.RESOURCE)
+                        && holding.owner().kind() != ResourceOwner.Kind.SYSTEM;
+        return hasGrowthReserve
                 ? !share.admitsNewItem(holding.owner(), probeBytes)
                 : !share.admits(holding.owner(), probeBytes);
     }
