@@ -3,6 +3,7 @@ package dev.weir.broker;
 
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.health.HealthService;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.routing.OffsetLookupService;
@@ -10,6 +11,7 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.ClusterStatusCollector;
 import dev.weir.broker.status.ClusterStatusService;
+import dev.weir.broker.status.DiskShareMonitor;
 import dev.weir.broker.status.DiskSpaceReader;
 import dev.weir.broker.status.LocalNodeReporter;
 import dev.weir.broker.status.NodeSymptomSampler;
@@ -46,6 +48,10 @@ record ClusterStatusWiring(
         var owners = new ResourceOwnerMonitor(dependencies.resourceUsage());
         owners.start(timers);
         dependencies.problems().addSource(owners::problem);
+        if (dependencies.config().find(BrokerConfigKey.TLS_DIR) != null) {
+            // Without TLS there are no users to protect from each other.
+            limitDiskShares(dependencies, timers);
+        }
         var incidents = new OutageStartTracker();
         var health =
                 new HealthService(
@@ -58,6 +64,19 @@ record ClusterStatusWiring(
         ClusterGauges.register(dependencies.metrics(), metadata, health, disks);
         return new ClusterStatusWiring(
                 new ClusterStatusService(metadata, access, collector, peers), health, incidents);
+    }
+
+    private static void limitDiskShares(
+            ServiceWiring.Dependencies dependencies, StreamTimer timers) {
+        var directories = dependencies.directories();
+        var monitor =
+                new DiskShareMonitor(
+                        dependencies.identity().nodeId(),
+                        List.copyOf(directories.keySet()),
+                        dependencies.partitions(),
+                        dependencies.metadata()::image);
+        monitor.start(new DiskSpaceReader(List.copyOf(directories.values())), timers);
+        dependencies.problems().addSource(monitor::problem);
     }
 
     private static LocalNodeReporter localReporter(

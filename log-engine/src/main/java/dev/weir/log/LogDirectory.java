@@ -77,6 +77,7 @@ public final class LogDirectory implements AutoCloseable {
     private final OffsetCheckpoint recoveryPointFile;
     private final Journal journal;
     private volatile boolean unverified;
+    private volatile Predicate<TopicIdPartition> rejectedLogs = _ -> false;
 
     /// The file system handle for [#groupFlush], opened once there are many logs.
     private volatile Optional<Disk.Volume> volume = Optional.empty();
@@ -651,6 +652,18 @@ public final class LogDirectory implements AutoCloseable {
     PartitionFiles files(TopicIdPartition partition) {
         return new PartitionFiles(
                 context, path.resolve(partition.directoryName()), partition, directoryId, nonces);
+    }
+
+    /// Selects the logs whose appends throw [LogException.DiskFullException], because their owner
+    /// has used up its share of the disk. Replaces the previous selection.
+    ///
+    /// @param isRejected called for each append, on any thread; must not block
+    public void rejectAppends(Predicate<TopicIdPartition> isRejected) {
+        rejectedLogs = isRejected;
+    }
+
+    boolean rejectsAppendsOf(TopicIdPartition partition) {
+        return rejectedLogs.test(partition);
     }
 
     SegmentCountLimit segmentCount() {

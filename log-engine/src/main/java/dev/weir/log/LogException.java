@@ -72,6 +72,15 @@ public abstract sealed class LogException extends RuntimeException {
                     null);
         }
 
+        /// Reports that the remaining space is kept for owners that hold less of the disk.
+        public static DiskFullException aboveShare(Path path, long requestedBytes) {
+            return new DiskFullException(
+                    path,
+                    requestedBytes,
+                    "the disk is nearly full, and the topic's owner has used up its share",
+                    null);
+        }
+
         private static double mib(long bytes) {
             return bytes / (double) (1 << 20);
         }

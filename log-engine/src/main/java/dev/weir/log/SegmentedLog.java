@@ -317,6 +317,9 @@ final class SegmentedLog {
             long newEndOffset,
             long nowMs) {
         lastAppendMs = nowMs;
+        if (directory.rejectsAppendsOf(partition)) {
+            throw LogException.DiskFullException.aboveShare(files.directory(), bytes);
+        }
         var rolled = maybeRoll(bytes, nowMs);
         var active = segments.last().orElseThrow();
         try {

@@ -84,6 +84,12 @@ public interface Partition {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 
+    /// Returns the size of the log in bytes, or 0 while it is not open. Unlike [#usage], this never
+    /// opens it.
+    default long openLogBytes() {
+        return 0;
+    }
+
     /// Returns the heap for the log's segments beyond the first few, in bytes. A log that is not
     /// open takes none. Thread-safe; does not block.
     default long segmentHeapBytes() {

@@ -342,6 +342,11 @@ public final class LocalPartition implements Partition {
     }
 
     @Override
+    public long openLogBytes() {
+        return log.sizeBytes();
+    }
+
+    @Override
     public long segmentHeapBytes() {
         return log.segmentHeapBytes();
     }

@@ -37,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// The [PartitionRegistry] of one data directory. Opens, updates and removes its partitions as the
@@ -176,6 +177,11 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     @Override
     public void markUnverified(UUID directoryId) {
         directory.markUnverified();
+    }
+
+    @Override
+    public void rejectAppends(UUID directoryId, Predicate<TopicIdPartition> isRejected) {
+        directory.rejectAppends(isRejected);
     }
 
     @Override

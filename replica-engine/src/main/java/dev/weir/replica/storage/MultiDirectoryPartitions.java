@@ -18,6 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
+import java.util.function.Predicate;
 
 /// The [PartitionRegistry] of a node with several data directories. Routes each partition to the
 /// directory that the metadata assigns it to; partitions in an unavailable directory are offline.
@@ -75,6 +76,14 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
     @Override
     public void markUnverified(UUID directoryId) {
         directory(directoryId).markUnverified(directoryId);
+    }
+
+    @Override
+    public void rejectAppends(UUID directoryId, Predicate<TopicIdPartition> isRejected) {
+        var directory = directories.get(directoryId);
+        if (directory != null) {
+            directory.rejectAppends(directoryId, isRejected);
+        }
     }
 
     @Override

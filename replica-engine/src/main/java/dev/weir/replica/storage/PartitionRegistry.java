@@ -9,6 +9,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /// Looks up the partition replicas hosted on this node, and keeps them in line with the cluster
 /// metadata.
@@ -42,4 +43,10 @@ public interface PartitionRegistry {
         throw new UnsupportedOperationException(
                 "this partition registry is not backed by a data directory");
     }
+
+    /// Selects the replicas of a data directory that reject appends as if its disk were full,
+    /// replacing the previous selection. Ignores an unknown directory. Thread-safe.
+    ///
+    /// @param isRejected called for each append, on any thread; must not block
+    default void rejectAppends(UUID directoryId, Predicate<TopicIdPartition> isRejected) {}
 }

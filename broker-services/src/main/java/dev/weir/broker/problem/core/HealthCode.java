@@ -58,6 +58,7 @@ public enum HealthCode {
 
     // Clients.
     CLIENT_AT_MEMORY_LIMIT,
+    OWNER_AT_DISK_LIMIT,
 
     // Consumer groups.
     GROUP_LAGGING,

@@ -14,6 +14,8 @@ public record NodeProblem(HealthCode code, Severity severity, String message, St
     /// Returns whether the message may name topics, so that only a caller who may describe all of
     /// them sees it. The messages of other codes, and all remedies, must not name a client's topic.
     public boolean mayNameTopics() {
-        return code == HealthCode.METADATA_DIVERGED || code == HealthCode.OTHER;
+        return code == HealthCode.METADATA_DIVERGED
+                || code == HealthCode.OWNER_AT_DISK_LIMIT
+                || code == HealthCode.OTHER;
     }
 }
