@@ -31,10 +31,6 @@ class DiskShareIT {
     private static final int DISK_MIB = 600;
     private static final String TENANT = "mallory";
 
-    /// The reserve of such a small disk lasts for a second only at a low rate, so the records
-    /// become small when this much is free.
-    private static final long SLOW_BELOW_BYTES = 120 << 20;
-
     private final List<LoopDeviceDisk> disks = new ArrayList<>();
 
     @TempDir private Path directory;
@@ -68,6 +64,8 @@ class DiskShareIT {
             writeUntilRejected(producer, "mallory-new");
             assertThat(cluster.node(1).logText()).doesNotContain("MiB must stay free");
 
+            assertThat(cluster.admin().admin().explainCluster().toString())
+                    .doesNotContain("DISK_FULL");
             try (var bystander = new BystanderWorkload(cluster)) {
                 bystander.runOnce();
             }
@@ -104,9 +102,8 @@ class DiskShareIT {
     /// Returns whether the record was stored.
     private boolean write(KafkaProducer<byte[], byte[]> producer, String topic)
             throws InterruptedException {
-        boolean isSlow = dataDirectory(1).toFile().getUsableSpace() < SLOW_BELOW_BYTES;
         try {
-            producer.send(new ProducerRecord<>(topic, new byte[isSlow ? 20_000 : 900_000])).get();
+            producer.send(new ProducerRecord<>(topic, new byte[900_000])).get();
             return true;
         } catch (ExecutionException e) {
             assertThat(e).hasCauseInstanceOf(RetriableException.class);

@@ -77,7 +77,7 @@ public final class LogDirectory implements AutoCloseable {
     private final OffsetCheckpoint recoveryPointFile;
     private final Journal journal;
     private volatile boolean unverified;
-    private volatile Predicate<TopicIdPartition> rejectedLogs = _ -> false;
+    private volatile DiskAdmission admission = DiskAdmission.UNLIMITED;
 
     /// The file system handle for [#groupFlush], opened once there are many logs.
     private volatile Optional<Disk.Volume> volume = Optional.empty();
@@ -123,7 +123,8 @@ public final class LogDirectory implements AutoCloseable {
                 new SegmentContext(
                         disk,
                         new MmapBudget(config.maxMappings(), config.maxMappedBytes(), background),
-                        new PreallocationBudget(config.maxPreallocatedBytes()),
+                        new PreallocationBudget(
+                                config.maxPreallocatedBytes(), this::admitsPreallocation),
                         new IndexMemoryLimit(config.maxSegmentHeapBytes(), background),
                         background,
                         new ReadBufferPool(),
@@ -654,16 +655,17 @@ public final class LogDirectory implements AutoCloseable {
                 context, path.resolve(partition.directoryName()), partition, directoryId, nonces);
     }
 
-    /// Selects the logs whose appends throw [LogException.DiskFullException], because their owner
-    /// has used up its share of the disk. Replaces the previous selection.
-    ///
-    /// @param isRejected called for each append, on any thread; must not block
-    public void rejectAppends(Predicate<TopicIdPartition> isRejected) {
-        rejectedLogs = isRejected;
+    /// Sets the rule for the last free space of the disk.
+    public void setAdmission(DiskAdmission admission) {
+        this.admission = admission;
     }
 
-    boolean rejectsAppendsOf(TopicIdPartition partition) {
-        return rejectedLogs.test(partition);
+    boolean admitsAppend(TopicIdPartition partition, long bytes) {
+        return admission.admitsAppend(partition, bytes, disk.grownBytes());
+    }
+
+    private boolean admitsPreallocation() {
+        return admission.admitsPreallocation(disk.grownBytes());
     }
 
     SegmentCountLimit segmentCount() {

@@ -104,7 +104,7 @@ final class SegmentedLog {
     /// The bytes appended since the last producer snapshot, or since the log was opened.
     private long bytesSinceSnapshot;
 
-    /// What this log has added to the directory's [SegmentCountLimit].
+    /// The number of segments that this log has added to the directory's [SegmentCountLimit].
     private int countedSegments;
 
     SegmentedLog(
@@ -317,7 +317,7 @@ final class SegmentedLog {
             long newEndOffset,
             long nowMs) {
         lastAppendMs = nowMs;
-        if (directory.rejectsAppendsOf(partition)) {
+        if (!directory.admitsAppend(partition, bytes)) {
             throw LogException.DiskFullException.aboveShare(files.directory(), bytes);
         }
         var rolled = maybeRoll(bytes, nowMs);

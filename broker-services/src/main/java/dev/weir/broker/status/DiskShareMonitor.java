@@ -16,14 +16,17 @@ import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Applies the [DiskSharePolicy] to this node's replicas, and reports the owners that it rejects.
+/// Gives each data directory a [DiskShareAdmission], measures the free space for it, and reports
+/// the owners that it rejects.
 ///
 /// A topic counts for the user that owns it. A topic that no user owns counts by itself, and an
 /// internal topic is never rejected. Followers are limited like leaders, because an owner can place
@@ -33,11 +36,9 @@ import java.util.function.Supplier;
 public final class DiskShareMonitor {
 
     private final int nodeId;
-    private final List<UUID> directoryIds;
     private final PartitionRegistry partitions;
     private final Supplier<ClusterImage> metadata;
-
-    private volatile List<String> rejectedOwners = List.of();
+    private final Map<UUID, DiskShareAdmission> directories = new LinkedHashMap<>();
 
     /// @param directoryIds the data directories, in the order in which their space is read
     public DiskShareMonitor(
@@ -46,26 +47,42 @@ public final class DiskShareMonitor {
             PartitionRegistry partitions,
             Supplier<ClusterImage> metadata) {
         this.nodeId = nodeId;
-        this.directoryIds = List.copyOf(directoryIds);
         this.partitions = partitions;
         this.metadata = metadata;
+        for (var id : directoryIds) {
+            directories.put(
+                    id,
+                    new DiskShareAdmission(
+                            log -> ownerOf(log, metadata.get()), () -> holdings(id)));
+        }
     }
 
-    /// Checks the disks until the timers are closed.
+    /// Limits the replicas, and measures the disks until the timers are closed.
     public void start(DiskSpaceReader reader, StreamTimer timers) {
-        var _ = reader.read().thenAccept(disks -> onSpaceRead(disks, reader, timers));
+        directories.forEach(partitions::setAdmission);
+        measure(reader, timers);
     }
 
-    private void onSpaceRead(
-            List<NodeReport.Directory> disks, DiskSpaceReader reader, StreamTimer timers) {
-        // The check runs on the timer's thread, which logs a failure.
-        var _ = timers.schedule(0, () -> check(disks));
-        var _ = timers.schedule(DiskSharePolicy.nextCheckMs(disks), () -> start(reader, timers));
+    private void measure(DiskSpaceReader reader, StreamTimer timers) {
+        var admissions = List.copyOf(directories.values());
+        var grownBytes = admissions.stream().map(DiskShareAdmission::lastGrownBytes).toList();
+        Consumer<List<NodeReport.Directory>> onMeasured =
+                disks -> {
+                    for (int i = 0; i < disks.size(); i++) {
+                        admissions.get(i).onMeasured(disks.get(i), grownBytes.get(i));
+                    }
+                    var _ =
+                            timers.schedule(
+                                    DiskSharePolicy.nextCheckMs(disks),
+                                    () -> measure(reader, timers));
+                };
+        var _ = reader.read().thenAccept(onMeasured);
     }
 
     /// Returns the current problem.
     public Optional<NodeProblem> problem() {
-        var owners = rejectedOwners;
+        var owners = new TreeSet<String>();
+        directories.values().forEach(each -> owners.addAll(each.rejectedOwners()));
         if (owners.isEmpty()) {
             return Optional.empty();
         }
@@ -80,27 +97,7 @@ public final class DiskShareMonitor {
                                 + " the largest topics, delete some, or add disk space."));
     }
 
-    private void check(List<NodeReport.Directory> disks) {
-        var all = new TreeSet<String>();
-        for (int i = 0; i < Math.min(disks.size(), directoryIds.size()); i++) {
-            var owners = ownersAboveShare(directoryIds.get(i), disks.get(i));
-            // The owner is looked up for each append, so that its new topics are rejected too.
-            partitions.rejectAppends(
-                    directoryIds.get(i),
-                    id ->
-                            !owners.isEmpty()
-                                    && ownerOf(id, metadata.get())
-                                            .filter(owners::contains)
-                                            .isPresent());
-            all.addAll(owners);
-        }
-        rejectedOwners = List.copyOf(all);
-    }
-
-    private Set<String> ownersAboveShare(UUID directoryId, NodeReport.Directory disk) {
-        if (!DiskSharePolicy.isNearlyFull(disk)) {
-            return Set.of();
-        }
+    private Map<String, Long> holdings(UUID directoryId) {
         var image = metadata.get();
         var heldBytes = new HashMap<String, Long>();
         for (var replica : partitions.all()) {
@@ -116,8 +113,7 @@ public final class DiskShareMonitor {
                                 owner -> heldBytes.merge(owner, replica.openLogBytes(), Long::sum));
             }
         }
-        heldBytes.values().removeIf(bytes -> !DiskSharePolicy.isAboveShare(bytes, disk));
-        return Set.copyOf(heldBytes.keySet());
+        return heldBytes;
     }
 
     /// Returns a description that identifies the owner, or empty if no limit applies.

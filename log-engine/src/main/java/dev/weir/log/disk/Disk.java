@@ -77,6 +77,12 @@ public interface Disk {
     /// Returns the number of bytes that can still be allocated in this directory's file system.
     long usableBytes(Path directory);
 
+    /// Returns the total growth of the files that a [ReservedSpaceDisk] restricts, in bytes. It
+    /// never decreases, and is 0 without such a disk. Does not block.
+    default long grownBytes() {
+        return 0;
+    }
+
     /// Runs a task whose writes may use the space that a [ReservedSpaceDisk] keeps free. No other
     /// thread may use this disk meanwhile.
     default void runWithReservedSpace(Runnable task) {

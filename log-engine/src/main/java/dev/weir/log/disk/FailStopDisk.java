@@ -115,6 +115,11 @@ public final class FailStopDisk implements Disk {
     }
 
     @Override
+    public long grownBytes() {
+        return disk.grownBytes();
+    }
+
+    @Override
     public void runWithReservedSpace(Runnable task) {
         disk.runWithReservedSpace(task);
     }

@@ -63,6 +63,11 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
+    public long grownBytes() {
+        return disk.grownBytes();
+    }
+
+    @Override
     public void runWithReservedSpace(Runnable task) {
         disk.runWithReservedSpace(task);
     }

@@ -8,6 +8,7 @@ import dev.weir.log.LogException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// A [Disk] decorator that stops record data from using the last free bytes of a file system. The
 /// reserve is kept for checkpoint files and the cluster metadata, without which no topic could be
@@ -30,6 +31,8 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
     /// The growth that is allowed before the next check.
     @GuardedBy("this")
     private long allowanceBytes;
+
+    private final AtomicLong grownBytes = new AtomicLong();
 
     private volatile boolean isReserveUsable;
 
@@ -64,6 +67,11 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
     }
 
     @Override
+    public long grownBytes() {
+        return grownBytes.get();
+    }
+
+    @Override
     public void runWithReservedSpace(Runnable task) {
         isReserveUsable = true;
         try {
@@ -89,6 +97,7 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
             allowanceBytes = Math.min(usableBytes, growthBytes + CHECK_INTERVAL_BYTES);
         }
         allowanceBytes -= growthBytes;
+        grownBytes.addAndGet(growthBytes);
     }
 
     private final class GuardedFile implements DiskFile {

@@ -2,6 +2,7 @@
 package dev.weir.log.segment;
 
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /// Limits the total disk space that is preallocated for the active segments of one data directory.
 ///
@@ -9,15 +10,21 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class PreallocationBudget {
 
     private final long maxBytes;
+    private final BooleanSupplier hasFreeSpace;
     private final AtomicLong used = new AtomicLong();
 
-    public PreallocationBudget(long maxBytes) {
+    /// @param hasFreeSpace returns whether the disk has space to spare; must not block
+    public PreallocationBudget(long maxBytes, BooleanSupplier hasFreeSpace) {
         this.maxBytes = maxBytes;
+        this.hasFreeSpace = hasFreeSpace;
     }
 
     /// Reserves `bytes`, or returns `false` without reserving anything if that would exceed the
-    /// limit.
+    /// limit, or the disk has no space to spare.
     boolean tryReserve(long bytes) {
+        if (!hasFreeSpace.getAsBoolean()) {
+            return false;
+        }
         if (used.addAndGet(bytes) > maxBytes) {
             used.addAndGet(-bytes);
             return false;

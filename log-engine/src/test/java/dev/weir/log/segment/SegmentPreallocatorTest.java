@@ -25,7 +25,7 @@ class SegmentPreallocatorTest {
 
     private final SimulatedDisk disk = new SimulatedDisk();
     private final ArrayDeque<Runnable> background = new ArrayDeque<>();
-    private final PreallocationBudget budget = new PreallocationBudget(50_000);
+    private final PreallocationBudget budget = new PreallocationBudget(50_000, () -> true);
     private DiskFile file;
     private SegmentPreallocator preallocator;
     private int grown;

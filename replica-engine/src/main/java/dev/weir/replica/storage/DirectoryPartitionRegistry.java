@@ -4,6 +4,7 @@ package dev.weir.replica.storage;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.DiskAdmission;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
 import dev.weir.log.recovery.RecoveryMode;
@@ -37,7 +38,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// The [PartitionRegistry] of one data directory. Opens, updates and removes its partitions as the
@@ -180,8 +180,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     }
 
     @Override
-    public void rejectAppends(UUID directoryId, Predicate<TopicIdPartition> isRejected) {
-        directory.rejectAppends(isRejected);
+    public void setAdmission(UUID directoryId, DiskAdmission admission) {
+        directory.setAdmission(admission);
     }
 
     @Override

@@ -2,6 +2,7 @@
 package dev.weir.replica.storage;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.DiskAdmission;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ReplicaSalvage;
@@ -18,7 +19,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
-import java.util.function.Predicate;
 
 /// The [PartitionRegistry] of a node with several data directories. Routes each partition to the
 /// directory that the metadata assigns it to; partitions in an unavailable directory are offline.
@@ -79,10 +79,10 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
     }
 
     @Override
-    public void rejectAppends(UUID directoryId, Predicate<TopicIdPartition> isRejected) {
+    public void setAdmission(UUID directoryId, DiskAdmission admission) {
         var directory = directories.get(directoryId);
         if (directory != null) {
-            directory.rejectAppends(directoryId, isRejected);
+            directory.setAdmission(directoryId, admission);
         }
     }
 

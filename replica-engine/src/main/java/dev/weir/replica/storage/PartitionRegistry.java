@@ -2,6 +2,7 @@
 package dev.weir.replica.storage;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.DiskAdmission;
 import dev.weir.replica.Partition;
 import dev.weir.replica.ReplicaSalvage;
 
@@ -9,7 +10,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.Predicate;
 
 /// Looks up the partition replicas hosted on this node, and keeps them in line with the cluster
 /// metadata.
@@ -44,9 +44,7 @@ public interface PartitionRegistry {
                 "this partition registry is not backed by a data directory");
     }
 
-    /// Selects the replicas of a data directory that reject appends as if its disk were full,
-    /// replacing the previous selection. Ignores an unknown directory. Thread-safe.
-    ///
-    /// @param isRejected called for each append, on any thread; must not block
-    default void rejectAppends(UUID directoryId, Predicate<TopicIdPartition> isRejected) {}
+    /// Sets the rule for the last free space of a data directory. Ignores an unknown directory.
+    /// Thread-safe.
+    default void setAdmission(UUID directoryId, DiskAdmission admission) {}
 }

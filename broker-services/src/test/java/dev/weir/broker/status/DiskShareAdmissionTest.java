@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.status.core.NodeReport.Directory;
+import dev.weir.common.TopicIdPartition;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/// Tests that [DiskShareAdmission] keeps the reserve between two measurements of the free space.
+class DiskShareAdmissionTest {
+
+    private static final long MIB = 1 << 20;
+    private static final Directory EMPTY = new Directory("/data", 2_000 * MIB, 2_000 * MIB);
+    private static final TopicIdPartition LARGE = new TopicIdPartition(new UUID(1, 1), 0);
+    private static final TopicIdPartition SMALL = new TopicIdPartition(new UUID(2, 2), 0);
+
+    private long grownBytes;
+
+    private final DiskShareAdmission admission =
+            new DiskShareAdmission(
+                    log -> Optional.of(log.equals(LARGE) ? "large" : "small"),
+                    () -> Map.of("large", grownBytes));
+
+    @Test
+    void rejectsAnOwnerThatFillsTheDiskBeforeTheNextMeasurement() {
+        admission.onMeasured(EMPTY, 0);
+
+        fill();
+
+        assertThat((EMPTY.freeBytes() - grownBytes) / MIB).isBetween(160L, 165L);
+        assertThat(admission.rejectedOwners()).containsExactly("large");
+        assertThat(admission.admitsPreallocation(grownBytes)).isFalse();
+        assertThat(admission.admitsAppend(SMALL, MIB, grownBytes)).isTrue();
+    }
+
+    @Test
+    void admitsTheOwnerAgainOnlyAfterAMeasurementFindsSpace() {
+        admission.onMeasured(EMPTY, 0);
+        fill();
+
+        admission.onMeasured(new Directory("/data", 0, 0), admission.lastGrownBytes());
+        assertThat(admission.admitsAppend(LARGE, MIB, grownBytes)).isFalse();
+
+        admission.onMeasured(EMPTY, admission.lastGrownBytes());
+        assertThat(admission.admitsAppend(LARGE, MIB, grownBytes)).isTrue();
+        assertThat(admission.admitsPreallocation(grownBytes)).isTrue();
+    }
+
+    private void fill() {
+        while (grownBytes < EMPTY.freeBytes() && admission.admitsAppend(LARGE, MIB, grownBytes)) {
+            grownBytes += MIB;
+        }
+    }
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.disk.Disk;
+
+/// Decides which logs of a data directory may use the last free space of its disk.
+///
+/// Reading the free space can block, so each call instead gets the current [Disk#grownBytes].
+/// Implementations are called on any thread, and must not block.
+public interface DiskAdmission {
+
+    /// Leaves the decision to the file system.
+    DiskAdmission UNLIMITED =
+            new DiskAdmission() {
+                @Override
+                public boolean admitsAppend(TopicIdPartition log, long bytes, long grownBytes) {
+                    return true;
+                }
+
+                @Override
+                public boolean admitsPreallocation(long grownBytes) {
+                    return true;
+                }
+            };
+
+    /// Returns whether `bytes` may be appended to a log. If not, the append throws
+    /// [LogException.DiskFullException].
+    boolean admitsAppend(TopicIdPartition log, long bytes, long grownBytes);
+
+    /// Returns whether a segment may be extended ahead of its appends.
+    boolean admitsPreallocation(long grownBytes);
+}
