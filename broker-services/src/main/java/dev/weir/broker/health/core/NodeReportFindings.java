@@ -133,9 +133,14 @@ final class NodeReportFindings {
                         .filter(disk -> disk.totalBytes() > 0)
                         .sorted(Comparator.comparingDouble(NodeReportFindings::freeRatio))
                         .toList();
+        // The replicas of an owner at its share report the same fault, although others can write.
+        boolean isOwnerRejected =
+                report.diagnostics().problems().stream()
+                        .anyMatch(problem -> problem.code() == HealthCode.OWNER_AT_DISK_LIMIT);
         boolean isRejecting =
-                report.diagnostics().replicaFaults().stream()
-                        .anyMatch(fault -> fault.kind() == ReplicaFault.Kind.FULL);
+                !isOwnerRejected
+                        && report.diagnostics().replicaFaults().stream()
+                                .anyMatch(fault -> fault.kind() == ReplicaFault.Kind.FULL);
         for (var disk : disks) {
             var remedy =
                     "Free up space at "

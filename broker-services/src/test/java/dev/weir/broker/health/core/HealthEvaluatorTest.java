@@ -305,6 +305,19 @@ class HealthEvaluatorTest {
     }
 
     @Test
+    void diskThatRejectsOnlyItsLargestOwnerIsNotReportedAsFull() {
+        var node = cluster.node(2);
+        node.faults.add(new ReplicaFault(Kind.FULL, 1, ClusterFactsBuilder.PARTITION, 0));
+        node.problems.add(
+                new NodeProblem(
+                        HealthCode.OWNER_AT_DISK_LIMIT, Severity.DEGRADED, "alice", "Delete."));
+
+        assertThat(health().findings())
+                .extracting(ClusterFinding::code)
+                .containsExactly(HealthCode.OWNER_AT_DISK_LIMIT);
+    }
+
+    @Test
     void reportsNodeStuckInGarbageCollection() {
         cluster.node(2).isGcOverloaded = true;
 
