@@ -67,7 +67,8 @@ final class UsageCommand extends ClientCommand {
         }
     }
 
-    /// What one owner holds of a resource, or the whole usage of a resource that has no owners.
+    /// The amount that one owner holds of a resource, or the whole usage of a resource that has no
+    /// owners.
     private record Row(int nodeId, ResourceUsage usage, String owner, long bytes) {
         double percent() {
             return 100.0 * bytes / Math.max(1, usage.getLimitBytes());
