@@ -34,8 +34,11 @@ import java.util.Map;
 /// the unit is half of a third.
 record MemoryLimits(long heapBytes, long unitBytes) {
 
-    /// Consumer groups get an eighth, so that a node can also take over those of two failed nodes.
-    private static final int GROUPS_DIVISOR = 8;
+    private static final int GROUPS_DIVISOR = 20;
+
+    /// A node must load the groups that it takes over, so their share of the heap has space for
+    /// those of two other nodes.
+    private static final int COORDINATORS_PER_NODE = 3;
 
     private static final int TRANSACTIONS_DIVISOR = 8;
     private static final int PRODUCER_STATE_DIVISOR = 16;
@@ -58,7 +61,7 @@ record MemoryLimits(long heapBytes, long unitBytes) {
     enum Share {
         /// The node's own memory, such as caches, log segments and connections before their login.
         NODE,
-        /// Including the pending offsets of transactions, which may add half.
+        /// Including the pending offsets of transactions, and the groups of two failed nodes.
         GROUPS,
         TRANSACTIONAL_IDS,
         PRODUCER_STATE,
@@ -134,7 +137,9 @@ record MemoryLimits(long heapBytes, long unitBytes) {
     Map<Share, Long> heapShares() {
         var shares = new EnumMap<Share, Long>(Share.class);
         shares.put(Share.NODE, Math.max(MIN_NODE_BYTES, heapBytes / NODE_DIVISOR));
-        shares.put(Share.GROUPS, heapBytes / GROUPS_DIVISOR * 3 / 2);
+        shares.put(
+                Share.GROUPS,
+                COORDINATORS_PER_NODE * GroupMemoryBudget.maxUsedBytes(heapBytes / GROUPS_DIVISOR));
         shares.put(Share.TRANSACTIONAL_IDS, heapBytes / TRANSACTIONS_DIVISOR);
         shares.put(Share.PRODUCER_STATE, heapBytes / PRODUCER_STATE_DIVISOR);
         shares.put(Share.REPLICATION, 2 * unitBytes);

@@ -100,6 +100,16 @@ class MemoryLimitsTest {
                                         .tryAcquireWithinShare(16 << 10));
     }
 
+    @Test
+    void shareOfGroupsHoldsThoseOfThreeFullCoordinators() {
+        long limitBytes = MemoryLimits.forGroups().limitBytes();
+
+        var shares = MemoryLimits.of(Runtime.getRuntime().maxMemory(), 30).heapShares();
+
+        assertThat(shares.get(Share.GROUPS))
+                .isGreaterThanOrEqualTo(3 * (limitBytes + limitBytes / 4));
+    }
+
     /// With `-Xmx512m`, the JVM reports a usable heap of at least 455 MiB.
     @ParameterizedTest
     @ValueSource(longs = {56, 227, 256, 455, 65_536})

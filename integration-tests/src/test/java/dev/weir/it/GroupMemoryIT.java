@@ -58,8 +58,8 @@ class GroupMemoryIT {
             for (var created : threads.invokeAll(Collections.nCopies(CONNECTIONS, client))) {
                 groups += created.get();
             }
-            // Two thirds of an eighth of the heap, of which the JVM reports 227 to 256 MiB.
-            assertThat(groups).isBetween(14_000, 16_500);
+            // Two thirds of a twentieth of the heap, of which the JVM reports 227 to 256 MiB.
+            assertThat(groups).isBetween(5_600, 6_600);
 
             cluster.node(1).terminate();
             cluster.restart(1);

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// An owner is refused new groups before it has used up its share, so that its existing groups can
 /// still grow and replace their members. The memory that is released when a transaction commits has
-/// a separate limit of half the size, so that running applications can still commit. State that is
-/// loaded from the log is always counted, even above the limits, but an owner's excess over its
-/// share does not count against the others.
+/// a separate limit of a quarter of the size, so that running applications can still commit. State
+/// that is loaded from the log is always counted, even above the limits, but an owner's excess over
+/// its share does not count against the others.
 ///
 /// Super users may create groups up to the limit, because a restore or a migration makes them the
 /// owner of the groups of all users.
@@ -29,6 +29,8 @@ public final class GroupMemoryBudget {
     /// still replace their members when new groups are refused.
     private static final int SYSTEM_OVERDRAFT_DIVISOR = 16;
 
+    private static final int TEMPORARY_DIVISOR = 4;
+
     private final FairShareWithExcess lasting;
     private final FairShareWithExcess temporary;
     private volatile long usedBytes;
@@ -39,7 +41,13 @@ public final class GroupMemoryBudget {
     /// @param limitBytes the size that the owners share; at least 1
     public GroupMemoryBudget(long limitBytes) {
         lasting = new FairShareWithExcess(limitBytes);
-        temporary = new FairShareWithExcess(Math.max(1, limitBytes / 2));
+        temporary = new FairShareWithExcess(Math.max(1, limitBytes / TEMPORARY_DIVISOR));
+    }
+
+    /// Returns the most that a budget with this limit admits for users, including the bytes for
+    /// open transactions.
+    public static long maxUsedBytes(long limitBytes) {
+        return limitBytes + limitBytes / TEMPORARY_DIVISOR;
     }
 
     /// Returns the number of bytes in use, including those for open transactions.
