@@ -34,8 +34,12 @@ public record FeatureLevelSet(String feature, int level) implements MetadataReco
     /// quotas for requests and connections, and the narrower administrative permissions.
     public static final int CLIENT_ISOLATION_LEVEL = 6;
 
+    /// The level from which the metadata identifies its timeline, marks replicas with a torn tail,
+    /// and records that an operator has acknowledged a loss of records.
+    public static final int RECOVERY_LEVEL = 7;
+
     /// The highest level that this build supports, and the level of a new cluster.
-    public static final int MAX_WEIR_VERSION_LEVEL = CLIENT_ISOLATION_LEVEL;
+    public static final int MAX_WEIR_VERSION_LEVEL = RECOVERY_LEVEL;
 
     public FeatureLevelSet {
         ArgumentChecks.notEmpty(feature, "feature");
