@@ -176,7 +176,8 @@ final class ComponentConfigs {
                 start.unverified(),
                 start.recentIncarnations(),
                 start.stale(),
-                start.offline());
+                start.offline(),
+                start.tornJournals());
     }
 
     /// Returns `grpc.max.message.bytes`, or less if the heap is too small for it.

@@ -335,6 +335,11 @@ public final class TestCluster implements AutoCloseable {
         stop(ids, BrokerNode::close);
     }
 
+    /// Like [#stop], but the nodes keep their leaderships and ISR memberships, as in a crash.
+    public void stopWithoutTransfers(int... ids) {
+        stop(ids, BrokerNode::closeWithoutTransfers);
+    }
+
     private void stop(int[] ids, Consumer<BrokerNode> shutdown) {
         var stopped = inParallel("stop", ids, member -> member.stop(shutdown));
         join(CompletableFuture.allOf(stopped.toArray(CompletableFuture<?>[]::new)));

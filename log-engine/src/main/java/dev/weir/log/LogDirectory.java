@@ -14,6 +14,7 @@ import dev.weir.log.disk.PooledDisk;
 import dev.weir.log.journal.Journal;
 import dev.weir.log.journal.JournalReplay;
 import dev.weir.log.journal.SegmentRestorer;
+import dev.weir.log.journal.TornJournalMarker;
 import dev.weir.log.recovery.QuarantinedLogs;
 import dev.weir.log.salvage.LogRebuilder;
 import dev.weir.log.salvage.SalvagePlan;
@@ -470,6 +471,17 @@ public final class LogDirectory implements AutoCloseable {
     public boolean isUnverified() {
         // A failure of the current process does not change this; it affects the next start.
         return unverified;
+    }
+
+    /// Returns whether a replayed journal ended in an invalid frame, and that has not been
+    /// [reported][#onTornJournalReported] since. Blocks on the disk.
+    public boolean hasTornJournal() {
+        return TornJournalMarker.exists(disk, path);
+    }
+
+    /// Records that the controller has accepted a registration that reported [#hasTornJournal].
+    public void onTornJournalReported() {
+        TornJournalMarker.delete(disk, path);
     }
 
     /// Makes [#isUnverified] true, for a failure that the directory could not record when it

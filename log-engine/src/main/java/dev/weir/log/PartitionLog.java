@@ -47,7 +47,7 @@ import java.util.function.IntConsumer;
 /// accepts changes, and [LogCleanupPlanner] decides on deletion and compaction.
 public final class PartitionLog implements AutoCloseable {
 
-    private RecoveryReport recoveryReport;
+    private final RecoveryReport recoveryReport;
     private final LogDirectory directory;
     private final TopicIdPartition partition;
     private final Path path;
@@ -105,10 +105,6 @@ public final class PartitionLog implements AutoCloseable {
         var opening = RecoveredLog.open(directory.files(partition), request, nowMs);
         var log = new PartitionLog(directory, partition, opening, config);
         try {
-            if (mode == RecoveryMode.DROP_UNVERIFIED) {
-                var proved = Math.max(request.recoveryPoint(), log.logStartOffset());
-                log.recoveryReport = opening.report().truncatedTo(log.truncateTo(proved));
-            }
             directory.lowerRecoveryPoint(partition, log.logEndOffset());
             directory.onLogOpened(log);
             return log;

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.producer.SequenceCheck;
-import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.log.recovery.RecoveryReport;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentInfo;
@@ -182,33 +181,6 @@ class LogRecoveryTest {
         assertThatThrownBy(() -> log.read(2, 1, 5, true))
                 .isInstanceOf(LogException.CorruptLogException.class);
         assertThat(log.read(3, 1, 5, true)).isInstanceOf(ReadResult.Batches.class);
-    }
-
-    @Test
-    void keepsValidPrefixWhenOtherReplicasHaveTheRest() {
-        appendRecords(5);
-        LogFixture.flush(log);
-        directory.checkpoint();
-        crash();
-        overwrite(file(0, SegmentFileNames.LOG), 2L * BATCH_BYTES + LENGTH_OFFSET, (byte) 99);
-        disk.delete(file(0, SegmentFileNames.SIDECAR));
-        directory = fixture.open();
-        log =
-                PartitionLog.open(
-                        directory,
-                        LogFixture.PARTITION,
-                        LogFixture.SMALL,
-                        RecoveryMode.DROP_UNVERIFIED,
-                        0);
-
-        assertThat(rules()).containsExactly("DURABLE_BYTES_CORRUPT");
-        expectRecords(2);
-
-        // The next recovery accepts the lower end offset.
-        log.close();
-        directory.close();
-        reopen();
-        expectRecords(3);
     }
 
     @Test

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.recovery.RecoveryMode;
-import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
@@ -56,20 +55,6 @@ class UnverifiedDirectoryTest {
 
     private PartitionLog open(RecoveryMode mode) {
         return PartitionLog.open(directory, LogFixture.PARTITION, LogFixture.SMALL, mode, 0);
-    }
-
-    @Test
-    void durablyDropsAndReportsRecordsAboveRecoveryPoint() {
-        var log = open(RecoveryMode.DROP_UNVERIFIED);
-
-        assertThat(log.logEndOffset()).isEqualTo(1);
-        assertThat(log.recoveryReport().logEndOffset()).isEqualTo(1);
-        assertThat(log.recoveryReport().findings())
-                .anyMatch(finding -> finding.rule().equals("UNPROVEN_DROPPED"));
-        directory.markVerified();
-        var later = fixture.on(disk.crashed(CrashPolicy.none())).open();
-        assertThat(LogFixture.log(later).logEndOffset()).isEqualTo(1);
-        assertThat(later.isUnverified()).isFalse();
     }
 
     @Test

@@ -43,6 +43,9 @@ public record PartitionStatus(
     public enum Fault {
         /// The replica is offline because log files are missing or corrupt.
         LOST,
+        /// The replica is offline until the controller has recorded that its log has a torn tail.
+        TORN_TAIL,
+
         /// The replica is offline.
         OFFLINE,
         /// The replica's log was quarantined, and the replica has not been in sync since.

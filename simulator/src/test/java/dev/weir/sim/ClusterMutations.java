@@ -310,7 +310,7 @@ final class ClusterMutations {
                             "a replica on a failed disk keeps its membership",
                             "Q",
                             "RegisterBrokerDecider",
-                            "hasOtherCompleteReplica(state, nodeId, registered)",
+                            "possiblyIncomplete.contains(directory)",
                             "directory.version() > 99"),
                     inController(
                             "a replica that lost its page cache keeps its membership",

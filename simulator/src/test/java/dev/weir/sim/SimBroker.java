@@ -102,7 +102,8 @@ final class SimBroker {
                 storage.isUnproven() ? List.of(storage.directoryId()) : List.of(),
                 storage.recentIncarnations(),
                 List.of(),
-                List.of());
+                List.of(),
+                storage.hasTornJournal() ? List.of(storage.directoryId()) : List.of());
     }
 
     private void onDirectoryFailed() {

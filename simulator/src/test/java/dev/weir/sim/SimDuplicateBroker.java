@@ -104,6 +104,7 @@ final class SimDuplicateBroker implements SimulationEngine.Process {
                 List.of(),
                 kind.hasSameDisk() ? List.of(incarnation, copiedIncarnation) : List.of(incarnation),
                 List.of(),
+                List.of(),
                 List.of());
     }
 

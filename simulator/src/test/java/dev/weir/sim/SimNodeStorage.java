@@ -14,6 +14,7 @@ import dev.weir.log.checkpoint.OffsetCheckpoint;
 import dev.weir.log.checkpoint.ShutdownStateMarker;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.recovery.RecoveryMode;
+import dev.weir.log.recovery.TornTailException;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.replica.Clocks;
@@ -23,7 +24,6 @@ import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaControllerChannel;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
-import dev.weir.replica.recovery.PostFailureRecovery;
 import dev.weir.replica.recovery.QuarantinePolicy;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
@@ -83,6 +83,9 @@ final class SimNodeStorage implements PartitionRegistry {
 
     /// The partitions whose logs cannot be opened because of corruption.
     private final Set<TopicIdPartition> offline = new TreeSet<>();
+
+    /// The partitions whose logs stay closed until their torn tails have been recorded.
+    private final Set<TopicIdPartition> tornTails = new TreeSet<>();
 
     private boolean isFollowing;
     private boolean isFailed;
@@ -261,6 +264,11 @@ final class SimNodeStorage implements PartitionRegistry {
 
     void onRegistered() {
         marker.markRunning(node.incarnation());
+        directory.onTornJournalReported();
+    }
+
+    boolean hasTornJournal() {
+        return directory.hasTornJournal();
     }
 
     void markClean() {
@@ -316,6 +324,12 @@ final class SimNodeStorage implements PartitionRegistry {
                     if (last == null) {
                         openPartition(next);
                         opening.add(next);
+                    } else if (tornTails.contains(next.id())) {
+                        if (!next.mustReportTornTail() && !isStopping) {
+                            tornTails.remove(next.id());
+                            openPartition(next);
+                            opening.add(next);
+                        }
                     } else if (offline.contains(next.id())) {
                         if (QuarantinePolicy.mayQuarantine(next.assignment(), node.id())) {
                             openPartition(next);
@@ -348,6 +362,7 @@ final class SimNodeStorage implements PartitionRegistry {
     private void remove(TopicIdPartition id) {
         assigned.remove(id);
         offline.remove(id);
+        tornTails.remove(id);
         var partition = open.remove(id);
         if (partition != null) {
             closing.put(id, partition);
@@ -397,14 +412,15 @@ final class SimNodeStorage implements PartitionRegistry {
     }
 
     private void openPartition(ReplicaAssignmentChange.Assigned next) {
-        var mode =
-                isUnproven && !isFollowing
-                        ? PostFailureRecovery.mode(next.assignment(), node.id())
-                        : RecoveryMode.KEEP_ALL;
+        var mode = next.recoveryMode(isUnproven && !isFollowing);
         PartitionLog log;
         try {
             log = openOrQuarantine(next, mode);
             offline.remove(next.id());
+        } catch (TornTailException e) {
+            simulation.engine().trace("node " + node.id() + " reports: " + e.getMessage());
+            tornTails.add(next.id());
+            return;
         } catch (LogException e) {
             if (QuarantinePolicy.isCorruption(e)) {
                 simulation
@@ -446,6 +462,7 @@ final class SimNodeStorage implements PartitionRegistry {
     SortedMap<TopicIdPartition, ReplicaFault> faults() {
         var faults = new TreeMap<TopicIdPartition, ReplicaFault>();
         offline.forEach(id -> faults.put(id, ReplicaFault.LOST));
+        tornTails.forEach(id -> faults.put(id, ReplicaFault.TORN_TAIL));
         open.values()
                 .forEach(
                         partition ->

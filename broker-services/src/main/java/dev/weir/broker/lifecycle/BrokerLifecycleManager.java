@@ -282,6 +282,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
         return switch (fault) {
             case OFFLINE -> ReplicaFault.OFFLINE;
             case LOST -> ReplicaFault.LOST;
+            case TORN_TAIL -> ReplicaFault.TORN_TAIL;
             case REFILLING -> ReplicaFault.REFILLING;
             case FULL -> ReplicaFault.FULL;
             case DAMAGED -> ReplicaFault.DAMAGED;

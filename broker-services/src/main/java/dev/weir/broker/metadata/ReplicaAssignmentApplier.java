@@ -9,6 +9,7 @@ import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.PartitionAssignment;
@@ -170,7 +171,9 @@ public final class ReplicaAssignmentApplier {
                                 new TopicIdPartition(topic.topicId(), partition),
                                 assignment(state, image.brokers()),
                                 settings.partition(),
-                                settings.log()));
+                                settings.log(),
+                                image.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL
+                                        && state.mustRecordTornTail(nodeId)));
             }
         }
     }

@@ -167,7 +167,7 @@ public final class NodeSymptomSampler {
 
     private static Kind kind(PartitionStatus.Fault fault) {
         return switch (fault) {
-            case OFFLINE, LOST -> Kind.OFFLINE;
+            case OFFLINE, LOST, TORN_TAIL -> Kind.OFFLINE;
             case FULL -> Kind.FULL;
             case DAMAGED, REFILLING -> Kind.CORRUPT;
         };

@@ -69,6 +69,7 @@ class BrokerLifecycleManagerTest {
                 List.of(),
                 List.of(),
                 List.of(),
+                List.of(),
                 List.of());
     }
 

@@ -43,6 +43,9 @@ record JournalFrame(ByteBuffer bytes) {
     private static final int SIZE_INDEX = 12;
     private static final int SEQUENCE_INDEX = 16;
 
+    /// One byte. Random data is this similar to an ID with a probability below one in a billion.
+    private static final int MAX_WRONG_ID_BITS = 8;
+
     /// Identifies a segment within its data directory.
     record SegmentKey(TopicIdPartition partition, long baseOffset, long nonce) {}
 
@@ -92,6 +95,16 @@ record JournalFrame(ByteBuffer bytes) {
         return isIntact
                 ? Optional.of(new JournalFrame(buffer.slice(index, size)))
                 : Optional.empty();
+    }
+
+    /// Returns whether the bytes at an index, which are not an intact frame, were meant to be one.
+    /// The fault may be in the journal ID itself, so a similar ID counts.
+    static boolean isDamagedAt(ByteBuffer buffer, int index, long journalId) {
+        if (buffer.limit() - index < Long.BYTES) {
+            return false;
+        }
+        long id = buffer.getLong(index);
+        return id != 0 && Long.bitCount(id ^ journalId) <= MAX_WRONG_ID_BITS;
     }
 
     long sequence() {

@@ -17,9 +17,10 @@ import java.util.function.Consumer;
 /// Applies the journal that a crash has left in a data directory, and removes it. Runs before any
 /// log is opened.
 ///
-/// A frame is written only after the previous one is durable. An invalid frame is therefore a torn
-/// tail unless a later one is valid or the checkpoint file covers it, in which case acknowledged
-/// records may be lost.
+/// A frame is written only after the previous one is durable. Acknowledged records may therefore be
+/// lost if an invalid frame is followed by a valid one, or the checkpoint file covers it. Otherwise
+/// it is a *torn tail*: an interrupted write or a corrupt last frame, which only a comparison with
+/// another replica can tell apart. [TornJournalMarker] records it.
 ///
 /// No position of a segment is ever given other bytes (ADR 0003), so a replay can be repeated.
 public final class JournalReplay {
@@ -30,6 +31,8 @@ public final class JournalReplay {
     private final long journalId;
     private final SegmentRestorer segments;
     private final Consumer<String> onLoss;
+
+    private boolean hasDamagedFrame;
 
     private JournalReplay(long journalId, SegmentRestorer segments, Consumer<String> onLoss) {
         this.journalId = journalId;
@@ -63,7 +66,11 @@ public final class JournalReplay {
             SegmentRestorer.Logs logs,
             Consumer<String> onLoss) {
         try (var segments = new SegmentRestorer(disk, directory, logs, onLoss)) {
-            new JournalReplay(id, segments, onLoss).replay(disk, directory);
+            var replay = new JournalReplay(id, segments, onLoss);
+            replay.replay(disk, directory);
+            if (replay.hasDamagedFrame) {
+                TornJournalMarker.create(disk, directory);
+            }
         }
     }
 
@@ -118,6 +125,8 @@ public final class JournalReplay {
                 if (frame != null) {
                     frames.put(
                             frame.sequence(), new FrameLocation(start + index, frame.sizeBytes()));
+                } else {
+                    hasDamagedFrame |= JournalFrame.isDamagedAt(buffer, index, journalId);
                 }
             }
         }

@@ -109,8 +109,9 @@ public final class LogRecovery {
 
     /// Recovers the log in `files`. Blocks on disk I/O.
     ///
-    /// @throws LogException.CorruptLogException if durable data is corrupt and the mode is not
-    ///   [RecoveryMode#DROP_UNVERIFIED]; no records are discarded in that case
+    /// @throws LogException.CorruptLogException if durable data is corrupt; no records are
+    ///   discarded in that case
+    /// @throws TornTailException see [RecoveryMode#REJECT_TORN_TAIL]
     public static Result recover(PartitionFiles files, Request request) {
         return new LogRecovery(files, request).run();
     }
@@ -173,7 +174,7 @@ public final class LogRecovery {
                             gap ? expected < request.recoveryPoint() : scan.durable(),
                             scan.isEmpty());
             var rule = SegmentRecoveryPolicy.decide(facts);
-            if (rule == Rule.DURABLE_SEGMENT_MISSING && !mayDiscard(rule, scan)) {
+            if (rule == Rule.DURABLE_SEGMENT_MISSING) {
                 throw LogException.CorruptLogException.missingSegment(
                         files.directory(), expected, base);
             }
@@ -206,9 +207,7 @@ public final class LogRecovery {
                                             "repaired the batch header at position "
                                                     + it.position()));
             var action =
-                    rule.action() == Action.FAIL
-                            ? discardOrThrow(base, rule, scan, gap)
-                            : rule.action();
+                    rule.action() == Action.FAIL ? discardOrThrow(base, rule, scan) : rule.action();
             limitIndexMemory();
             decisions.add(new SegmentDecision(base, scan, rule, action));
             addedEntries += scan.index().view().storedCount();
@@ -216,6 +215,10 @@ public final class LogRecovery {
                 epochs = withStoredTail(scan.epochs(), scan.end().offset());
             }
             if (action == Action.TRUNCATE || action == Action.DROP) {
+                boolean isOnlyEmpty = rule == Rule.NEVER_WRITTEN && i == bases.size() - 1;
+                if (request.mode() == RecoveryMode.REJECT_TORN_TAIL && !isOnlyEmpty) {
+                    throw new TornTailException(files.log(base), rule);
+                }
                 segmentsToDrop.addAll(bases.subList(i + 1, bases.size()));
                 segmentsToDrop.forEach(
                         droppedBase ->
@@ -280,8 +283,7 @@ public final class LogRecovery {
                         request.indexIntervalBytes()));
     }
 
-    private Action discardOrThrow(
-            long base, Rule rule, SegmentRecoveryScanner.Result scan, boolean gap) {
+    private Action discardOrThrow(long base, Rule rule, SegmentRecoveryScanner.Result scan) {
         if (!mayDiscard(rule, scan)) {
             throw new LogException.CorruptLogException(
                     files.log(base),
@@ -289,43 +291,33 @@ public final class LogRecovery {
                     "intact batches up to the recovery point " + request.recoveryPoint(),
                     rule + ": " + scan.detail());
         }
-        return gap || rule == Rule.FOREIGN_SIDECAR || scan.isEmpty()
-                ? Action.DROP
-                : Action.TRUNCATE;
+        return scan.isEmpty() ? Action.DROP : Action.TRUNCATE;
     }
 
-    /// Returns whether the mode allows corrupt data to be discarded. A replica that may be the only
-    /// copy keeps the data after the corruption, so that it can be salvaged. The exception is a
-    /// readable tail above the recovery point: after a failed flush, a sealed sidecar does not
-    /// prove that its batches reached the disk.
+    /// Returns whether corrupt data may be discarded. A log normally keeps the data after the
+    /// corruption, so that it can be salvaged. The exception is a readable tail above the recovery
+    /// point: after a failed flush, a sealed sidecar does not prove that its batches reached the
+    /// disk.
     private boolean mayDiscard(Rule rule, SegmentRecoveryScanner.Result scan) {
-        return switch (request.mode()) {
-            case KEEP_ALL -> false;
-            case KEEP_VALID_PREFIX ->
-                    rule == Rule.DURABLE_BYTES_CORRUPT
-                            && scan.end().offset() >= request.recoveryPoint()
-                            && !scan.hasUnreadableTail();
-            case DROP_UNVERIFIED -> true;
-        };
+        return isUnverified()
+                && rule == Rule.DURABLE_BYTES_CORRUPT
+                && scan.end().offset() >= request.recoveryPoint()
+                && !scan.hasUnreadableTail();
+    }
+
+    private boolean isUnverified() {
+        return request.mode() == RecoveryMode.KEEP_VALID_PREFIX;
     }
 
     /// Checks that the log does not end below the recovery point.
     private void checkRecoveryPointReached(long end) {
-        if (end >= request.recoveryPoint()) {
-            return;
-        }
-        if (request.mode() != RecoveryMode.DROP_UNVERIFIED) {
+        if (end < request.recoveryPoint()) {
             throw new LogException.CorruptLogException(
                     files.directory(),
                     0,
                     "batches up to offset " + request.recoveryPoint(),
                     "batches up to offset " + end);
         }
-        findings.add(
-                new Finding(
-                        "",
-                        "DURABLE_TAIL_MISSING",
-                        "the log ends at offset " + end + ", below its recovery point"));
     }
 
     private LeaderEpochHistory withStoredTail(LeaderEpochHistory read, long end) {
@@ -386,7 +378,7 @@ public final class LogRecovery {
         var scan = segment.scan();
         var isAbove = scan.end().offset() > request.recoveryPoint();
         BatchHeaderRepair.writeBack(disk, files.log(segment.baseOffset()), scan.repairedHeaders());
-        if (isAbove && request.mode() == RecoveryMode.KEEP_VALID_PREFIX) {
+        if (isAbove && isUnverified()) {
             addFinding(
                     segment.baseOffset(),
                     "UNPROVEN_COPIED",
@@ -410,7 +402,7 @@ public final class LogRecovery {
             if (!isDurable) {
                 flushBatches(segment, file);
             }
-            var sidecar = sidecarOf(segment, isDurable || request.mode() == RecoveryMode.KEEP_ALL);
+            var sidecar = sidecarOf(segment, isDurable || !isUnverified());
             try {
                 if (!isDurable) {
                     sidecar.flush();
@@ -436,7 +428,7 @@ public final class LogRecovery {
     /// would lie above that point or the sidecar would record an end.
     private boolean isDurableActive(SegmentDecision segment) {
         var scan = segment.scan();
-        return request.mode() == RecoveryMode.KEEP_ALL
+        return !isUnverified()
                 && segment.rule() == Rule.INTACT_ACTIVE
                 && scan.usableSidecar()
                         .filter(SidecarContent::isIntact)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.recovery;
 
-import java.util.ArrayList;
 import java.util.List;
 
 /// A summary of the recovery of a partition's log: the resulting offsets, and what was truncated,
@@ -29,24 +28,5 @@ public record RecoveryReport(
     /// Copies the list.
     public RecoveryReport {
         findings = List.copyOf(findings);
-    }
-
-    /// Returns the report after the log was truncated to `endOffset` because the records above it
-    /// were not known to be durable.
-    public RecoveryReport truncatedTo(long endOffset) {
-        if (endOffset >= logEndOffset) {
-            return this;
-        }
-        var all = new ArrayList<>(findings);
-        all.add(
-                new Finding(
-                        "",
-                        "UNPROVEN_DROPPED",
-                        "discarded offsets "
-                                + endOffset
-                                + " to "
-                                + (logEndOffset - 1)
-                                + ", which may not have reached the disk"));
-        return new RecoveryReport(logStartOffset, endOffset, recoveryPoint, scannedBytes, all);
     }
 }

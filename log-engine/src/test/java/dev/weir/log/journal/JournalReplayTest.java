@@ -103,6 +103,28 @@ class JournalReplayTest {
 
         assertThat(losses).isEmpty();
         assertThat(storedBatches()).isOne();
+        assertThat(TornJournalMarker.exists(log.disk.crashed(CrashPolicy.none()), DIRECTORY))
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 7, 8, 15, 23, 30, 100})
+    void wrongBitInTheLastFrameIsATornTail(int position) {
+        writeJournaledSegment();
+        log.disk.corrupt(JOURNAL, position, 1);
+
+        replay();
+
+        assertThat(TornJournalMarker.exists(log.disk, DIRECTORY)).isTrue();
+    }
+
+    @Test
+    void intactJournalHasNoTornTail() {
+        writeJournaledSegment();
+
+        replay();
+
+        assertThat(TornJournalMarker.exists(log.disk, DIRECTORY)).isFalse();
     }
 
     @Test

@@ -4,10 +4,9 @@ package dev.weir.log.recovery;
 import static dev.weir.log.recovery.RecoveryFixture.BATCH_BYTES;
 import static dev.weir.log.recovery.RecoveryFixture.batches;
 import static dev.weir.log.recovery.RecoveryFixture.ranges;
-import static dev.weir.log.recovery.RecoveryFixture.rules;
-import static dev.weir.log.recovery.RecoveryMode.DROP_UNVERIFIED;
 import static dev.weir.log.recovery.RecoveryMode.KEEP_ALL;
 import static dev.weir.log.recovery.RecoveryMode.KEEP_VALID_PREFIX;
+import static dev.weir.log.recovery.RecoveryMode.REJECT_TORN_TAIL;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,8 +20,6 @@ import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -47,48 +44,33 @@ class RecoveryModeTest {
     }
 
     @Test
-    void missingDurableSegmentEndsTheLogOnlyIfOtherReplicasHaveIt() {
+    void rejectsMissingDurableSegment() {
         log.writeSealed(0, batches(0, 1));
         log.writeSealed(4, batches(4, 5));
         assertRejected(6, KEEP_VALID_PREFIX, "DURABLE_SEGMENT_MISSING");
-
-        var result = log.recover(6, DROP_UNVERIFIED);
-
-        assertThat(rules(result)).containsExactly("DURABLE_SEGMENT_MISSING");
-        assertThat(log.files.segmentBaseOffsets()).containsExactly(0L);
     }
 
     @Test
-    void missingDurableTailIsAcceptedOnlyIfOtherReplicasHaveIt() {
+    void rejectsMissingDurableTail() {
         log.writeSealed(0, batches(0, 1));
         assertRejected(6, KEEP_VALID_PREFIX, "batches up to offset 6");
-
-        var result = log.recover(6, DROP_UNVERIFIED);
-
-        assertThat(rules(result)).containsExactly("DURABLE_TAIL_MISSING");
-        assertThat(result.logEndOffset()).isEqualTo(2);
     }
 
     @Test
-    void foreignSegmentIsDroppedOnlyIfOtherReplicasHaveTheRecords() {
+    void rejectsForeignSegment() {
         log.writeSealed(0, batches(0, 1));
         var index = log.writeBatches(2, batches(2, 3));
         var foreign = new SegmentIdentity(new UUID(8, 8), 0, new UUID(9, 9), 1, 2);
         SegmentSidecar.replace(log.disk, log.files.sidecar(2), foreign, List.of(), index.end())
                 .close();
         assertRejected(2, KEEP_VALID_PREFIX, "FOREIGN_SIDECAR");
-
-        assertThat(ranges(log.recover(2, DROP_UNVERIFIED))).containsExactly("0-2");
     }
 
     @Test
-    void segmentWithoutValidBatchIsDroppedOnlyIfOtherReplicasHaveTheRecords() {
+    void rejectsDurableSegmentWithoutValidBatch() {
         log.writeSealed(0, batches(0, 1));
         log.trim(log.files.log(0), BATCH_BYTES / 2);
         assertRejected(2, KEEP_VALID_PREFIX, "DURABLE_BYTES_CORRUPT");
-
-        assertThat(log.recover(2, DROP_UNVERIFIED).logEndOffset()).isZero();
-        assertThat(log.files.segmentBaseOffsets()).isEmpty();
     }
 
     /// After a failed flush, a sealed sidecar does not prove that its batches reached the disk.
@@ -145,12 +127,11 @@ class RecoveryModeTest {
         assertThat(SegmentSidecar.read(log.disk, sidecar).orElseThrow().isIntact()).isTrue();
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"KEEP_VALID_PREFIX", "DROP_UNVERIFIED"})
-    void sealsFlushedActiveSegmentAfterAnIoError(RecoveryMode mode) {
+    @Test
+    void sealsFlushedActiveSegmentAfterAnIoError() {
         log.writeActive(0, batches(0, 1));
 
-        assertThat(ranges(log.recover(2, mode))).containsExactly("0-2");
+        assertThat(ranges(log.recover(2, KEEP_VALID_PREFIX))).containsExactly("0-2");
 
         var afterPowerLoss = log.disk.crashed(CrashPolicy.none());
         assertThat(SegmentSidecar.read(afterPowerLoss, log.files.sidecar(0)).orElseThrow().end())
@@ -206,10 +187,22 @@ class RecoveryModeTest {
     }
 
     @Test
-    void reportListsDiscardedOffsetsOnlyIfThereAreAny() {
-        var report = new RecoveryReport(0, 5, 5, 0, List.of());
+    void tornTailIsRejectedRepeatedlyUntilAnotherModeTruncatesIt() {
+        log.writeActive(0, batches(0, 1, 2, 3));
+        log.corruptValue(3);
 
-        assertThat(report.truncatedTo(5)).isEqualTo(report);
-        assertThat(report.truncatedTo(3).findings().getFirst().detail()).contains("3 to 4");
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThatThrownBy(() -> log.recover(2, REJECT_TORN_TAIL))
+                    .isInstanceOf(TornTailException.class);
+        }
+        assertThat(log.recover(2, KEEP_ALL).logEndOffset()).isEqualTo(3);
+    }
+
+    @Test
+    void validBatchesAndAnEmptyLastSegmentAreNoTornTail() {
+        log.writeActive(0, batches(0, 1, 2, 3));
+        log.disk.create(log.files.log(4)).close();
+
+        assertThat(log.recover(2, REJECT_TORN_TAIL).logEndOffset()).isEqualTo(4);
     }
 }

@@ -196,6 +196,7 @@ public final class MetadataProtoConverter {
                 .addAllRecovering(changed.recovering())
                 .setFsyncUnproven(changed.fsyncUnproven())
                 .setUncleanEpoch(changed.uncleanEpoch())
+                .addAllTornTails(changed.tornTails())
                 .build();
     }
 
@@ -236,7 +237,8 @@ public final class MetadataProtoConverter {
                 members.getElrList(),
                 members.getRecoveringList(),
                 members.getFsyncUnproven(),
-                members.getUncleanEpoch());
+                members.getUncleanEpoch(),
+                members.getTornTailsList());
     }
 
     /// Encodes the scope of a configuration value.

@@ -26,6 +26,9 @@ import java.util.UUID;
 ///   all members are durable up to its log end. Until then, they are treated as `replicated`.
 /// @param uncleanEpoch the last leader epoch that began without a replica known to have all
 ///   committed records, so that records of earlier epochs may be lost; 0 if there was none
+/// @param tornTails the members of `elr` whose log ended in invalid bytes after a crash. These were
+///   either an interrupted write or a corrupt committed record, so such a member leads only after
+///   its log has been compared with another (ADR 0046).
 public record PartitionChanged(
         UUID topicId,
         int partition,
@@ -36,7 +39,8 @@ public record PartitionChanged(
         List<Integer> elr,
         List<Integer> recovering,
         boolean fsyncUnproven,
-        int uncleanEpoch)
+        int uncleanEpoch,
+        List<Integer> tornTails)
         implements MetadataRecord {
 
     /// Copies the lists, and rejects negative numbers and duplicate members.
@@ -48,6 +52,7 @@ public record PartitionChanged(
         isr = ArgumentChecks.distinct(isr, "isr");
         elr = ArgumentChecks.distinct(elr, "elr");
         recovering = ArgumentChecks.distinct(recovering, "recovering");
+        tornTails = ArgumentChecks.distinct(tornTails, "tornTails");
     }
 
     /// Returns the record that changes a partition to `state`.
@@ -62,6 +67,7 @@ public record PartitionChanged(
                 state.elr(),
                 state.recovering(),
                 state.fsyncUnproven(),
-                state.uncleanEpoch());
+                state.uncleanEpoch(),
+                state.tornTails());
     }
 }

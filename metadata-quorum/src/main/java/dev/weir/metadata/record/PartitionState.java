@@ -25,8 +25,9 @@ import java.util.UUID;
 /// @param isr the in-sync replicas; a record is committed when all of them have it
 /// @param elr the eligible leader replicas, which are not in sync but have all committed records
 ///   (KIP-966)
-/// @param recovering the replicas removed from the ISR or ELR after an unclean restart (see
-///   [PartitionChanged]), or all replicas if a quorum recovery interrupted a reassignment
+/// @param tornTails see [PartitionChanged]; a subset of `elr`
+/// @param recovering the replicas removed from the ISR or ELR because they may have lost records
+///   (see [PartitionChanged]), or all replicas if any of them may have the longest log
 /// @param leader the leader's node id, or empty if the partition is offline
 /// @param leaderEpoch increases with every change of leader, and when a replica is removed
 /// @param partitionEpoch increases by one with every change of leadership or membership
@@ -41,6 +42,7 @@ public record PartitionState(
         List<Integer> targetReplicas,
         List<Integer> isr,
         List<Integer> elr,
+        List<Integer> tornTails,
         List<Integer> recovering,
         OptionalInt leader,
         int leaderEpoch,
@@ -49,7 +51,8 @@ public record PartitionState(
         int uncleanEpoch,
         DeletionBoundary deleted) {
 
-    /// Copies the lists and rejects invalid values.
+    /// Copies the lists and rejects invalid values. A torn tail is forgotten when its replica
+    /// leaves the ELR.
     public PartitionState {
         if (replicas.isEmpty()) {
             throw new IllegalArgumentException("a partition must have at least one replica");
@@ -70,6 +73,7 @@ public record PartitionState(
         }
         isr = ArgumentChecks.distinct(isr, "isr");
         elr = ArgumentChecks.distinct(elr, "elr");
+        tornTails = elr.stream().filter(tornTails::contains).toList();
         recovering = ArgumentChecks.distinct(recovering, "recovering");
         ArgumentChecks.atLeast(0, leaderEpoch, "leaderEpoch");
         ArgumentChecks.atLeast(0, partitionEpoch, "partitionEpoch");
@@ -109,6 +113,7 @@ public record PartitionState(
                 .targetReplicas(targetReplicas)
                 .isr(isr)
                 .elr(elr)
+                .tornTails(tornTails)
                 .recovering(recovering)
                 .leader(leader)
                 .leaderEpoch(leaderEpoch)
@@ -168,6 +173,26 @@ public record PartitionState(
         return directories.get(replicaIndex(nodeId));
     }
 
+    /// Returns whether the replica on `nodeId` is in the ISR or the ELR.
+    public boolean isInIsrOrElr(int nodeId) {
+        return isr.contains(nodeId) || elr.contains(nodeId);
+    }
+
+    /// Returns whether a torn tail of the replica on `nodeId` must be added to [#tornTails] before
+    /// it is truncated. That holds while elections rely on the replica, and there is another member
+    /// to compare it with.
+    public boolean mustRecordTornTail(int nodeId) {
+        return isInIsrOrElr(nodeId) && !tornTails.contains(nodeId) && isr.size() + elr.size() > 1;
+    }
+
+    /// Returns whether an election may need the log end of the replica on `nodeId`: the partition
+    /// has no leader, and the replica is not known to have all committed records.
+    public boolean needsLogEnd(int nodeId) {
+        return leader.isEmpty()
+                && replicas.contains(nodeId)
+                && (!isInIsrOrElr(nodeId) || tornTails.contains(nodeId));
+    }
+
     /// Returns whether `nodeId` is the leader.
     public boolean isLedBy(int nodeId) {
         return leader.isPresent() && leader.getAsInt() == nodeId;
@@ -191,6 +216,7 @@ public record PartitionState(
         private List<Integer> targetReplicas = List.of();
         private List<Integer> isr;
         private List<Integer> elr = List.of();
+        private List<Integer> tornTails = List.of();
         private List<Integer> recovering = List.of();
         private OptionalInt leader;
         private int leaderEpoch;
@@ -234,6 +260,11 @@ public record PartitionState(
             return this;
         }
 
+        public Builder tornTails(List<Integer> tornTails) {
+            this.tornTails = tornTails;
+            return this;
+        }
+
         public Builder recovering(List<Integer> recovering) {
             this.recovering = recovering;
             return this;
@@ -273,6 +304,7 @@ public record PartitionState(
         public Builder apply(PartitionChanged change) {
             return isr(change.isr())
                     .elr(change.elr())
+                    .tornTails(change.tornTails())
                     .recovering(change.recovering())
                     .leader(change.leader())
                     .leaderEpoch(change.leaderEpoch())
@@ -290,6 +322,7 @@ public record PartitionState(
                     targetReplicas,
                     isr,
                     elr,
+                    tornTails,
                     recovering,
                     leader,
                     leaderEpoch,

@@ -215,7 +215,8 @@ final class RandomMetadataLog {
                                             List.of(1),
                                             List.of(3),
                                             false,
-                                            state.leaderEpoch()));
+                                            state.leaderEpoch(),
+                                            List.of(1)));
                         });
     }
 

@@ -92,6 +92,7 @@ final class QuorumTestNode implements AutoCloseable {
                                 List.of(),
                                 List.of(),
                                 List.of(),
+                                List.of(),
                                 List.of()));
         session = quorum.gateway().openSession(nodeId, incarnation);
         heartbeats.scheduleWithFixedDelay(

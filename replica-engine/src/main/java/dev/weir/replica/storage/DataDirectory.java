@@ -152,6 +152,7 @@ public final class DataDirectory implements AutoCloseable {
                         directory.directoryId(),
                         lastShutdown(marker),
                         directory.isUnverified(),
+                        directory.hasTornJournal(),
                         marker.markStarted(environment.incarnation()));
         clockCheckpoint = new CheckpointFile(disk, config.path(), CLOCK_CHECKPOINT_FILE, "TIME", 1);
         clock =
@@ -403,6 +404,7 @@ public final class DataDirectory implements AutoCloseable {
     public void onRegistered(long metadataOffset) {
         try {
             marker.markRunning(startupState.incarnation());
+            directory.onTornJournalReported();
             confirmed.set(true);
         } catch (LogException e) {
             if (directory.failure().isEmpty()) {

@@ -8,11 +8,12 @@ import dev.weir.log.DiskAdmission;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
 import dev.weir.log.recovery.RecoveryMode;
+import dev.weir.log.recovery.TornTailException;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.replica.Partition;
+import dev.weir.replica.PartitionStatus.Fault;
 import dev.weir.replica.ReplicaSalvage;
 import dev.weir.replica.core.PartitionAssignment;
-import dev.weir.replica.recovery.PostFailureRecovery;
 import dev.weir.replica.recovery.QuarantinePolicy;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
@@ -88,6 +89,9 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     /// reopened empty as soon as the metadata shows that other replicas have all committed records.
     private final ConcurrentHashMap<TopicIdPartition, RecoveryMode> corrupt =
             new ConcurrentHashMap<>();
+
+    /// Offline partitions to open once the metadata has recorded their torn tail.
+    private final Set<TopicIdPartition> tornTails = ConcurrentHashMap.newKeySet();
 
     /// Offline partitions to open once this node is not their leader.
     @GuardedBy("applyLock")
@@ -333,7 +337,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             open.put(id, lazy(next));
             return Optional.empty();
         }
-        var mode = unverified ? postFailureMode(next) : RecoveryMode.KEEP_ALL;
+        var mode = unverified ? RecoveryMode.KEEP_VALID_PREFIX : RecoveryMode.KEEP_ALL;
         return Optional.of(() -> openPartition(next, mode));
     }
 
@@ -353,6 +357,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         highWatermarks.remove(id);
         pendingRetries.remove(id);
         corrupt.remove(id);
+        tornTails.remove(id);
         awaitingResignation.remove(id);
         removals.values().removeIf(CompletableFuture::isDone);
         removals.merge(id, remove(id), CompletableFuture::allOf);
@@ -446,9 +451,25 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         Partition partition;
         try {
             initialCopies.beforeOpen(next);
-            partition = quarantine.open(next, mode, lastHighWatermark(next.id()));
+            partition =
+                    quarantine.open(
+                            next,
+                            next.recoveryMode(mode == RecoveryMode.KEEP_VALID_PREFIX),
+                            lastHighWatermark(next.id()));
             pendingRetries.remove(next.id());
             corrupt.remove(next.id());
+        } catch (TornTailException e) {
+            LOG.atInfo()
+                    .addKeyValue("partition", next.id())
+                    .log(
+                            "{}; the replica leads only after its log has been compared with"
+                                    + " another",
+                            e.getMessage());
+            pendingRetries.remove(next.id());
+            tornTails.add(next.id());
+            partition =
+                    new OfflinePartition(
+                            next.id(), next.assignment(), e.getMessage() + "", Fault.TORN_TAIL);
         } catch (RuntimeException e) {
             // A failure of one partition must not prevent the others from opening.
             LOG.atError()
@@ -470,7 +491,11 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             }
             hasOpenFailed = true;
             partition =
-                    new OfflinePartition(next.id(), next.assignment(), e.getMessage() + "", isLost);
+                    new OfflinePartition(
+                            next.id(),
+                            next.assignment(),
+                            e.getMessage() + "",
+                            isLost ? Fault.LOST : Fault.OFFLINE);
         }
         return partition;
     }
@@ -484,10 +509,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         } else {
             publish.run();
         }
-    }
-
-    private RecoveryMode postFailureMode(ReplicaAssignmentChange.Assigned next) {
-        return PostFailureRecovery.mode(next.assignment(), context.identity().nodeId());
     }
 
     /// Retries the partitions that failed to open because of a temporary shortage of resources.
@@ -547,6 +568,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         var mode = corrupt.get(next.id());
         int nodeId = context.identity().nodeId();
         return (next.assignment().leaderId() != nodeId && awaitingResignation.remove(next.id()))
+                        || (!next.mustReportTornTail() && tornTails.remove(next.id()))
                         || (mode != null
                                 && QuarantinePolicy.mayQuarantine(next.assignment(), nodeId))
                 ? Optional.of(

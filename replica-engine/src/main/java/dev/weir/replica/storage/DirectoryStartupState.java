@@ -12,6 +12,7 @@ import java.util.UUID;
 /// @param lastShutdown how the previous process ended
 /// @param unverified whether the directory failed with an I/O error and an operator has since
 ///   brought it back online
+/// @param hasTornJournal whether the journal ended in an invalid frame
 /// @param recentIncarnations the incarnations that may have been the last to register with this
 ///   directory, including this one; empty if unknown
 public record DirectoryStartupState(
@@ -19,6 +20,7 @@ public record DirectoryStartupState(
         UUID directoryId,
         LastShutdown lastShutdown,
         boolean unverified,
+        boolean hasTornJournal,
         List<UUID> recentIncarnations) {
 
     public DirectoryStartupState {

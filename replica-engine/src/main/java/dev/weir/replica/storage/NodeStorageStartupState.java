@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /// The combined startup state of all data directories of a node, which the node reports to the
 /// controller when it registers.
@@ -21,6 +22,7 @@ import java.util.UUID;
 /// @param stale the extra directories that were unavailable to an earlier process, or were restored
 ///   from a copy that predates it
 /// @param offline the extra directories that are unavailable to this process
+/// @param tornJournals the directories whose journal ended in an invalid frame
 public record NodeStorageStartupState(
         UUID incarnation,
         List<UUID> directories,
@@ -28,7 +30,8 @@ public record NodeStorageStartupState(
         List<UUID> unverified,
         List<UUID> recentIncarnations,
         List<UUID> stale,
-        List<UUID> offline) {
+        List<UUID> offline,
+        List<UUID> tornJournals) {
 
     public NodeStorageStartupState {
         directories = List.copyOf(directories);
@@ -36,6 +39,7 @@ public record NodeStorageStartupState(
         recentIncarnations = List.copyOf(recentIncarnations);
         stale = List.copyOf(stale);
         offline = List.copyOf(offline);
+        tornJournals = List.copyOf(tornJournals);
     }
 
     /// Combines the states of the directories that this process opened.
@@ -73,6 +77,10 @@ public record NodeStorageStartupState(
                 unverified,
                 main.recentIncarnations(),
                 stale,
-                List.copyOf(offline));
+                List.copyOf(offline),
+                Stream.concat(Stream.of(main), extra.stream())
+                        .filter(DirectoryStartupState::hasTornJournal)
+                        .map(DirectoryStartupState::directoryId)
+                        .toList());
     }
 }

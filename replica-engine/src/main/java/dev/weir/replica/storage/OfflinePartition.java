@@ -28,28 +28,32 @@ import java.util.concurrent.CompletableFuture;
 /// A placeholder for a partition whose log could not be opened. It fails every request with the
 /// reason.
 ///
-/// The open is retried if it failed for lack of file descriptors, memory or disk space, or once a
-/// corrupt log can be replicated again or has been salvaged. Any other failure requires a restart.
+/// The open is retried if it failed for lack of file descriptors, memory or disk space, once a
+/// corrupt log can be replicated again or has been salvaged, or once a torn tail has been recorded.
+/// Any other failure requires a restart.
 ///
 /// @param reason a human-readable cause
-/// @param isLost whether files of the log are missing or corrupt
+/// @param cause the fault that is reported to the controller
 record OfflinePartition(
-        TopicIdPartition id, PartitionAssignment assignment, String reason, boolean isLost)
+        TopicIdPartition id,
+        PartitionAssignment assignment,
+        String reason,
+        PartitionStatus.Fault cause)
         implements Partition {
 
     private static final PendingFetch COMPLETED = () -> false;
 
     OfflinePartition(TopicIdPartition id, PartitionAssignment assignment, String reason) {
-        this(id, assignment, reason, false);
+        this(id, assignment, reason, PartitionStatus.Fault.OFFLINE);
     }
 
     OfflinePartition with(PartitionAssignment next) {
-        return new OfflinePartition(id, next, reason, isLost);
+        return new OfflinePartition(id, next, reason, cause);
     }
 
     @Override
     public Optional<PartitionStatus.Fault> fault() {
-        return Optional.of(isLost ? PartitionStatus.Fault.LOST : PartitionStatus.Fault.OFFLINE);
+        return Optional.of(cause);
     }
 
     @Override

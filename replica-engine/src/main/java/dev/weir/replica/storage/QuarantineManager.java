@@ -75,7 +75,7 @@ final class QuarantineManager {
                     .addKeyValue("partition", next.id())
                     .log("Recovery of {}: {} {}", finding.file(), finding.rule(), finding.detail());
         }
-        if (mode != RecoveryMode.KEEP_ALL) {
+        if (mode == RecoveryMode.KEEP_VALID_PREFIX) {
             LOG.atWarn()
                     .addKeyValue("partition", next.id())
                     .log(

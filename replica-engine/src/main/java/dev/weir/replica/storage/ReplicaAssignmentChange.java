@@ -3,6 +3,7 @@ package dev.weir.replica.storage;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
+import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 
@@ -17,12 +18,36 @@ public sealed interface ReplicaAssignmentChange {
 
     /// The partition is newly assigned to this node, or its metadata changed. Applying this change
     /// is idempotent.
+    ///
+    /// @param mustReportTornTail whether elections rely on this log to be complete, so that it must
+    ///   stay closed if it ends in invalid bytes
     record Assigned(
             TopicIdPartition id,
             PartitionAssignment assignment,
             PartitionConfig config,
-            LogConfig logConfig)
-            implements ReplicaAssignmentChange {}
+            LogConfig logConfig,
+            boolean mustReportTornTail)
+            implements ReplicaAssignmentChange {
+
+        /// Creates the change for a replica that may truncate a torn tail.
+        public Assigned(
+                TopicIdPartition id,
+                PartitionAssignment assignment,
+                PartitionConfig config,
+                LogConfig logConfig) {
+            this(id, assignment, config, logConfig, false);
+        }
+
+        /// Returns the mode in which the log is opened.
+        ///
+        /// @param isUnverified whether the directory had an I/O error or lost its journal
+        public RecoveryMode recoveryMode(boolean isUnverified) {
+            if (isUnverified) {
+                return RecoveryMode.KEEP_VALID_PREFIX;
+            }
+            return mustReportTornTail ? RecoveryMode.REJECT_TORN_TAIL : RecoveryMode.KEEP_ALL;
+        }
+    }
 
     /// The partition is no longer assigned to this node, because its topic was deleted or it was
     /// reassigned. Its files are renamed immediately and deleted in the background.

@@ -35,7 +35,12 @@ public final class LeaderlessFindings {
         // rejects the election.
         var salvageHint =
                 "; if a replica has missing or corrupt files, use " + salvage + " instead";
-        if (!complete.isEmpty() && complete.stream().allMatch(node -> isRunning(facts, node))) {
+        var down = complete.stream().filter(node -> !isRunning(facts, node)).toList();
+        var torn = state.tornTails().stream().filter(node -> isRunning(facts, node)).toList();
+        if (!torn.isEmpty() && !down.isEmpty()) {
+            return tornTail(torn, down, uncleanCommand);
+        }
+        if (!complete.isEmpty() && down.isEmpty()) {
             return Finding.of(
                             FindingCode.NO_LEADER_ONE_NEEDED,
                             sorted(complete),
@@ -46,7 +51,6 @@ public final class LeaderlessFindings {
                     .withAdvice("check the node's log for the cause; " + salvageAdvice);
         }
         if (!complete.isEmpty()) {
-            var down = complete.stream().filter(node -> !isRunning(facts, node)).toList();
             return Finding.of(
                             FindingCode.NO_LEADER_ONE_NEEDED,
                             sorted(complete),
@@ -70,7 +74,7 @@ public final class LeaderlessFindings {
                             sorted(state.recovering()),
                             "the partition has no leader, so it cannot be written or read: "
                                     + FindingText.nodes(state.recovering())
-                                    + " lost unflushed records in a crash, and the replica with the"
+                                    + " may lack acknowledged records, and the replica with the"
                                     + " longest remaining log will be elected")
                     .withAdvice(
                             state.recovering().stream().allMatch(node -> isRunning(facts, node))
@@ -97,6 +101,22 @@ public final class LeaderlessFindings {
                                 + " that it lacks"
                                 + salvageHint)
                 .withCommand(uncleanCommand);
+    }
+
+    private static Finding tornTail(List<Integer> torn, List<Integer> down, String uncleanCommand) {
+        return Finding.of(
+                        FindingCode.NO_LEADER_ONE_NEEDED,
+                        sorted(down),
+                        "the partition has no leader, so it cannot be written or read: a crash left"
+                                + " invalid data at the end of the log on "
+                                + FindingText.nodes(torn)
+                                + ", and only another replica can show whether that was an"
+                                + " acknowledged record")
+                .withAdvice(
+                        "bring "
+                                + FindingText.anyOf(down)
+                                + " back"
+                                + lastResortAdvice(uncleanCommand));
     }
 
     private static boolean isRunning(PartitionFacts facts, int node) {

@@ -4,19 +4,16 @@ package dev.weir.broker.lifecycle.core;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.PartitionState;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Decides when this broker reports its log end offsets to the controller after an unclean restart
-/// or a quorum recovery. The controller needs them to elect the replica with the longest log if no
-/// in-sync replica is left.
-///
-/// The restart removes the broker from each partition's ISR or ELR. The controller may then have to
-/// elect the replica with the longest log, so it requests the log ends by listing the broker in the
-/// partition's `recovering` set.
+/// Decides when this broker reports its log ends to the controller, which needs them to elect the
+/// longest log of a partition that has no complete replica left. [PartitionState#needsLogEnd]
+/// selects the partitions.
 ///
 /// The report is repeated after a controller failover, which loses it, when more partitions are
 /// marked, and periodically while any remain.
@@ -58,7 +55,7 @@ final class LogEndReporter {
         boolean grew = false;
         for (int index = 0; index < topic.partitions().size(); index++) {
             var partition = new TopicIdPartition(topic.topicId(), index);
-            if (topic.partitions().get(index).recovering().contains(nodeId)) {
+            if (topic.partitions().get(index).needsLogEnd(nodeId)) {
                 grew |= partitions.add(partition);
             } else {
                 partitions.remove(partition);

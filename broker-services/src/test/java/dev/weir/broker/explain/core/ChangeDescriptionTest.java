@@ -106,7 +106,8 @@ class ChangeDescriptionTest {
                                 List.of(),
                                 List.of(),
                                 false,
-                                0));
+                                0,
+                                List.of()));
 
         assertThat(description.text()).isEqualTo("Node 3 left the ISR of t-0");
         assertThat(description.nodes()).containsExactly(3);

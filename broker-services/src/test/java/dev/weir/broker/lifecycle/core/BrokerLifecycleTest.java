@@ -292,7 +292,8 @@ class BrokerLifecycleTest {
                         List.of(),
                         List.of(),
                         false,
-                        0));
+                        0,
+                        List.of()));
         script.applyImage();
         assertThat(of(LifecycleEffect.ReadLogEnds.class, script.advanceTime(10_000))).isEmpty();
     }

@@ -137,6 +137,7 @@ class ControlledShutdownRequesterTest {
                         List.of(),
                         List.of(),
                         false,
-                        0));
+                        0,
+                        List.of()));
     }
 }

@@ -61,6 +61,7 @@ final class LifecycleFixture {
                 List.of(),
                 List.of(),
                 List.of(),
+                List.of(),
                 List.of());
     }
 

@@ -269,6 +269,7 @@ public sealed interface ControllerCommand {
     /// @param staleDirectories the directories that were unavailable to an earlier process, or are
     ///   copies taken before it ran
     /// @param offlineDirectories the directories that are unavailable to this process
+    /// @param tornJournalDirectories the directories whose journal ended in an invalid frame
     record RegisterBroker(
             int nodeId,
             UUID incarnation,
@@ -283,7 +284,8 @@ public sealed interface ControllerCommand {
             List<UUID> unprovenDirectories,
             List<UUID> lastIncarnations,
             List<UUID> staleDirectories,
-            List<UUID> offlineDirectories)
+            List<UUID> offlineDirectories,
+            List<UUID> tornJournalDirectories)
             implements ControllerCommand {
 
         /// Validates the arguments, which come from another node.
@@ -293,6 +295,7 @@ public sealed interface ControllerCommand {
             lastIncarnations = List.copyOf(lastIncarnations);
             staleDirectories = List.copyOf(staleDirectories);
             offlineDirectories = List.copyOf(offlineDirectories);
+            tornJournalDirectories = List.copyOf(tornJournalDirectories);
             if (nodeId < 1 || directories.isEmpty()) {
                 throw new IllegalArgumentException(
                         "a broker needs a positive node id and at least one log directory, but got"
@@ -323,7 +326,8 @@ public sealed interface ControllerCommand {
                     unproven,
                     lastIncarnations,
                     staleDirectories,
-                    offlineDirectories);
+                    offlineDirectories,
+                    tornJournalDirectories);
         }
     }
 

@@ -58,12 +58,18 @@ record DecisionContext(
         return image.brokers().broker(nodeId).map(BrokerState::isFenced).orElse(true)
                 || fault(id, nodeId).filter(ReplicaFault.OFFLINE::equals).isPresent()
                 || hasLostLog(id, nodeId)
+                || reportsTornTail(id, nodeId)
                 || hasFailedDirectory(partition, nodeId);
     }
 
     /// Returns whether files of the replica's log are missing or corrupt.
     boolean hasLostLog(TopicIdPartition id, int nodeId) {
         return fault(id, nodeId).filter(ReplicaFault.LOST::equals).isPresent();
+    }
+
+    /// Returns whether the replica waits for its torn tail to be recorded.
+    boolean reportsTornTail(TopicIdPartition id, int nodeId) {
+        return fault(id, nodeId).filter(ReplicaFault.TORN_TAIL::equals).isPresent();
     }
 
     /// Returns whether a running node holds files of the partition that only a salvage can recover.

@@ -3,8 +3,8 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.metadata.controller.core.ControllerCommand.ReportLogEnds;
 
-/// Handles [ReportLogEnds], in which a broker reports its log end offsets after an unclean restart
-/// or a quorum recovery. Accepted reports are stored in [ReportedLogEnds] for leader elections.
+/// Handles [ReportLogEnds], in which a broker reports where its logs of offline partitions end.
+/// Accepted reports are stored in [ReportedLogEnds] for leader elections.
 final class LogEndReportDecider {
 
     private LogEndReportDecider() {}
@@ -14,7 +14,7 @@ final class LogEndReportDecider {
                 .orElseGet(() -> ControllerDecision.accept(new CommandResult.Done()));
     }
 
-    /// Stores the log ends of those partitions in which the node is still `recovering`.
+    /// Stores the log ends of those partitions whose elections may still need them.
     static void record(ReportLogEnds command, DecisionContext context) {
         command.ends()
                 .forEach(
@@ -23,7 +23,7 @@ final class LogEndReportDecider {
                                     context.image()
                                             .topics()
                                             .partition(partition)
-                                            .map(p -> p.recovering().contains(command.nodeId()))
+                                            .map(p -> p.needsLogEnd(command.nodeId()))
                                             .orElse(false);
                             if (isAwaited) {
                                 context.logEnds()

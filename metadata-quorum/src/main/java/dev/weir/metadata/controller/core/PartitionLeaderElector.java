@@ -4,7 +4,6 @@ package dev.weir.metadata.controller.core;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.PartitionState;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -15,12 +14,11 @@ import java.util.OptionalInt;
 ///    down or slow leave only if the ISR keeps `min.insync.replicas` members. Members with a full
 ///    disk leave only if another member can lead.
 /// 2. An unavailable leader is replaced by a live ISR member.
-/// 3. If there is none, a live ELR member becomes the leader and the only ISR member. The old ISR
-///    moves to the ELR, unless `min.insync.replicas` is 1.
-/// 4. If there is none either, the ISR and ELR stay unchanged, and the first member to return
-///    becomes the leader.
-/// 5. If the ISR and ELR are both empty, the candidates are the replicas that were removed after an
-///    unclean restart. Once all of them are live, the one with the longest log becomes the leader.
+/// 3. If there is none, a live ELR member without a torn tail becomes the leader and the only ISR
+///    member. The old ISR moves to the ELR, unless `min.insync.replicas` is 1.
+/// 4. If there is none either, no live replica is known to be complete, and [LogComparison]
+///    decides. Until it can, the ISR and ELR stay unchanged, and the first member to return becomes
+///    the leader.
 final class PartitionLeaderElector {
 
     private PartitionLeaderElector() {}
@@ -34,6 +32,7 @@ final class PartitionLeaderElector {
                         && next.leaderEpoch() == partition.leaderEpoch()
                         && next.isr().equals(partition.isr())
                         && next.elr().equals(partition.elr())
+                        && next.tornTails().equals(partition.tornTails())
                         && next.recovering().equals(partition.recovering());
         return isSame
                 ? Optional.empty()
@@ -44,6 +43,25 @@ final class PartitionLeaderElector {
     /// epochs to form a single change.
     static PartitionState targetState(
             TopicIdPartition id, PartitionState partition, DecisionContext context) {
+        return elect(id, withReportedTornTails(id, partition, context), context);
+    }
+
+    private static PartitionState withReportedTornTails(
+            TopicIdPartition id, PartitionState partition, DecisionContext context) {
+        var next = partition;
+        for (int node : partition.replicas()) {
+            if (context.reportsTornTail(id, node) && next.mustRecordTornTail(node)) {
+                if (next.isLedBy(node)) {
+                    next = PartitionTransitions.withLeader(next, OptionalInt.empty());
+                }
+                next = PartitionTransitions.markTornTail(next, node);
+            }
+        }
+        return next;
+    }
+
+    private static PartitionState elect(
+            TopicIdPartition id, PartitionState partition, DecisionContext context) {
         var liveIsr = live(id, partition, partition.isr(), context);
         if (!liveIsr.isEmpty()) {
             var min = context.minInsyncReplicas(id.topicId(), partition);
@@ -53,7 +71,10 @@ final class PartitionLeaderElector {
         if (hasAvailableLeader(id, partition, context)) {
             return partition;
         }
-        var liveElr = live(id, partition, partition.elr(), context);
+        var liveElr =
+                live(id, partition, partition.elr(), context).stream()
+                        .filter(node -> !partition.tornTails().contains(node))
+                        .toList();
         if (!liveElr.isEmpty()) {
             var min = context.minInsyncReplicas(id.topicId(), partition);
             return PartitionTransitions.electFromElr(
@@ -61,11 +82,9 @@ final class PartitionLeaderElector {
                     bestCandidate(id, liveElr, context),
                     min);
         }
-        if (partition.isr().isEmpty() && partition.elr().isEmpty()) {
-            var longest = replicaWithLongestLog(id, partition, context);
-            if (longest.isPresent()) {
-                return PartitionTransitions.electUnclean(partition, longest.getAsInt());
-            }
+        var compared = LogComparison.electIfConclusive(id, partition, context);
+        if (compared.isPresent()) {
+            return compared.get();
         }
         return partition.leader().isPresent()
                 ? PartitionTransitions.withLeader(partition, OptionalInt.empty())
@@ -187,7 +206,7 @@ final class PartitionLeaderElector {
                 && !context.isUnavailable(id, partition, partition.leader().getAsInt());
     }
 
-    private static List<Integer> live(
+    static List<Integer> live(
             TopicIdPartition id,
             PartitionState partition,
             List<Integer> nodes,
@@ -201,48 +220,5 @@ final class PartitionLeaderElector {
                 .filter(node -> context.isFitToLead(id, node))
                 .findFirst()
                 .orElse(live.getFirst());
-    }
-
-    private static OptionalInt replicaWithLongestLog(
-            TopicIdPartition id, PartitionState partition, DecisionContext context) {
-        var members = partition.recovering();
-        if (members.isEmpty()
-                || !members.stream().allMatch(n -> context.isLive(id, partition, n))) {
-            return OptionalInt.empty();
-        }
-        return longestLog(id, members, context);
-    }
-
-    /// Returns the member with the longest log, or empty until all have reported their log ends.
-    ///
-    /// @param members live `recovering` replicas; not empty
-    static OptionalInt longestLog(
-            TopicIdPartition id, List<Integer> members, DecisionContext context) {
-        if (members.size() == 1) {
-            return OptionalInt.of(members.getFirst());
-        }
-        record Candidate(int node, ControllerCommand.LogEnd end) {}
-        var candidates =
-                members.stream()
-                        .flatMap(n -> logEnd(id, n, context).map(e -> new Candidate(n, e)).stream())
-                        .toList();
-        if (candidates.size() < members.size()) {
-            return OptionalInt.empty();
-        }
-        var longest =
-                candidates.stream()
-                        .max(
-                                Comparator.comparingInt((Candidate c) -> c.end().lastEpoch())
-                                        .thenComparingLong(c -> c.end().endOffset())
-                                        .thenComparingInt(c -> -members.indexOf(c.node())));
-        return OptionalInt.of(longest.orElseThrow().node());
-    }
-
-    private static Optional<ControllerCommand.LogEnd> logEnd(
-            TopicIdPartition id, int node, DecisionContext context) {
-        return context.image()
-                .brokers()
-                .broker(node)
-                .flatMap(broker -> context.logEnds().logEndOf(id, node, broker.incarnation()));
     }
 }

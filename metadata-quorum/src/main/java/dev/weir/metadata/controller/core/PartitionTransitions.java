@@ -59,6 +59,30 @@ final class PartitionTransitions {
                 before, minus(before.isr(), nodeId), minus(before.elr(), nodeId), recovering);
     }
 
+    /// Adds the replicas that the partition had before any running reassignment to the `recovering`
+    /// list. The ISR and the ELR must be empty.
+    static PartitionState markAllRecovering(PartitionState before) {
+        var recovering = new ArrayList<>(before.originalReplicas());
+        recovering.addAll(before.recovering());
+        return withMembers(before, List.of(), List.of(), inReplicaOrder(before, recovering));
+    }
+
+    /// Moves a member of the ISR or ELR to the ELR, and records that its log has a torn tail. A
+    /// leader commits nothing while the ELR has members, so the log lacks nothing but that tail.
+    static PartitionState markTornTail(PartitionState before, int nodeId) {
+        var elr = new ArrayList<>(before.elr());
+        elr.add(nodeId);
+        var tornTails = new ArrayList<>(before.tornTails());
+        tornTails.add(nodeId);
+        var next =
+                withMembers(
+                        before,
+                        minus(before.isr(), nodeId),
+                        inReplicaOrder(before, elr),
+                        before.recovering());
+        return next.toBuilder().tornTails(tornTails).build();
+    }
+
     /// Makes `nodeId` the leader and only ISR member. The old ISR moves to the ELR, unless
     /// `minInsyncReplicas` is 1, in which case the ELR is cleared.
     static PartitionState electFromElr(PartitionState before, int nodeId, int minInsyncReplicas) {
@@ -72,7 +96,12 @@ final class PartitionTransitions {
                                                 before.isr().contains(node)
                                                         || before.elr().contains(node))
                                 .toList();
-        var next = withMembers(withoutLeader(before), List.of(nodeId), elr, before.recovering());
+        var next =
+                withMembers(
+                        withoutLeader(before),
+                        List.of(nodeId),
+                        elr,
+                        minus(before.recovering(), nodeId));
         return withLeader(next, OptionalInt.of(nodeId));
     }
 

@@ -11,6 +11,7 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.DirectoryRestored;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
@@ -23,7 +24,6 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /// Handles [RegisterBroker]: registers a new broker process in place of the previous one with the
 /// same node id, and updates the partitions that have a replica on it.
@@ -31,15 +31,14 @@ import java.util.stream.Stream;
 /// All of the following happens in one metadata batch:
 ///
 /// - Every partition that the node led gets a new leader epoch, which fences the old process.
-/// - A replica leaves the ISR and ELR if its log directory is missing, or if the topic relied on
-///   the page cache and the machine has rebooted (KIP-966, KIP-858).
+/// - A replica leaves the ISR and ELR if its log directory is missing (KIP-858).
+/// - A member of the ISR or ELR becomes `recovering` if it may have lost committed records: its
+///   directory had an I/O error, lost its journal or is an outdated copy, or the topic relied on
+///   the page cache and the machine has rebooted (KIP-966). [LogComparison] elects one of those
+///   replicas if no other member is left.
+/// - A member whose journal ended in an invalid frame is marked as having a torn tail.
 /// - A failed directory is restored if the process has it open, which means that an operator
-///   re-enabled it. Its contents are uncertain, so its replicas leave the ISR and ELR wherever
-///   another member is complete. Otherwise the replica stays and may become the leader, which the
-///   partition records as an unclean election.
-/// - Directories that are outdated copies, or that were unavailable to an earlier process, lack
-///   recent writes. Their replicas leave the ISR and ELR in the same way, but no unclean election
-///   is recorded, so other replicas do not discard their records.
+///   re-enabled it.
 /// - A directory that is unavailable to this process is marked as failed until a later process
 ///   registers with it.
 final class RegisterBrokerDecider {
@@ -126,16 +125,14 @@ final class RegisterBrokerDecider {
         records.add(new BrokerRegistered(registration));
         records.addAll(MembershipDecider.onRegistered(registration, context.image()));
         records.addAll(directoryChanges(command, context));
-        var unproven = unprovenDirectories(command, context);
-        var possiblyIncomplete = possiblyIncompleteDirectories(command, unproven, context);
+        var possiblyIncomplete = possiblyIncompleteDirectories(command, context);
         var registered = context.with(context.image().with(records));
         for (var topic : context.image().topics().all()) {
             for (var partition = 0; partition < topic.partitions().size(); partition++) {
                 var state = topic.partitions().get(partition);
                 if (state.replicas().contains(command.nodeId())) {
                     var id = new TopicIdPartition(topic.topicId(), partition);
-                    var next =
-                            nextState(id, state, command, unproven, possiblyIncomplete, registered);
+                    var next = nextState(id, state, command, possiblyIncomplete, registered);
                     if (!next.equals(state)) {
                         var change = PartitionTransitions.asSingleChange(state, next);
                         records.add(PartitionChanged.to(topic.topicId(), partition, change));
@@ -150,29 +147,33 @@ final class RegisterBrokerDecider {
             TopicIdPartition id,
             PartitionState state,
             RegisterBroker command,
-            Set<UUID> unproven,
             Set<UUID> possiblyIncomplete,
             DecisionContext registered) {
         var nodeId = command.nodeId();
         var next = state;
         var directory = state.directoryOf(nodeId);
-        if (!command.directories().contains(directory)
-                || (possiblyIncomplete.contains(directory)
-                        && hasOtherCompleteReplica(state, nodeId, registered))) {
+        if (!command.directories().contains(directory)) {
             next = PartitionTransitions.withoutReplica(next, nodeId);
-        } else if ((isUnclean(id.topicId(), state, command, registered)
-                        || (possiblyIncomplete.contains(directory)
-                                && hasOtherRecoveringReplica(state, nodeId)))
-                && (state.isr().contains(nodeId) || state.elr().contains(nodeId))) {
-            next = PartitionTransitions.markRecovering(next, nodeId);
+        } else if (state.isInIsrOrElr(nodeId)) {
+            if (possiblyIncomplete.contains(directory)) {
+                next = PartitionTransitions.markRecovering(next, nodeId);
+                // The disk may have lost any amount, so a replica that was out of sync may have
+                // more.
+                if (next.isr().isEmpty() && next.elr().isEmpty()) {
+                    next = PartitionTransitions.markAllRecovering(next);
+                }
+            } else if (isUnclean(id.topicId(), state, command, registered)) {
+                next = PartitionTransitions.markRecovering(next, nodeId);
+            } else if (command.staleDirectories().contains(directory) && hasOtherMember(state)) {
+                next = PartitionTransitions.markRecovering(next, nodeId);
+            } else if (command.tornJournalDirectories().contains(directory)
+                    && state.mustRecordTornTail(nodeId)
+                    && registered.image().featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL) {
+                next = PartitionTransitions.markTornTail(next, nodeId);
+            }
         }
         if (state.isLedBy(nodeId)) {
             next = PartitionTransitions.withLeader(next, OptionalInt.empty());
-        }
-        if (unproven.contains(directory)
-                && next.leader().isEmpty()
-                && (next.isr().contains(nodeId) || next.elr().contains(nodeId))) {
-            next = PartitionTransitions.withUncleanLeader(next, OptionalInt.empty());
         }
         return PartitionLeaderElector.targetState(id, next, registered);
     }
@@ -194,13 +195,16 @@ final class RegisterBrokerDecider {
         return changes;
     }
 
+    /// Returns the directories that may have lost flushed records. A stale directory that was
+    /// marked as failed is excluded, because it was probably just not mounted.
     private static Set<UUID> possiblyIncompleteDirectories(
-            RegisterBroker command, Set<UUID> unproven, DecisionContext context) {
+            RegisterBroker command, DecisionContext context) {
         if (isStaleCopy(command, context)) {
             return Set.copyOf(command.directories());
         }
-        var possiblyIncomplete = new TreeSet<>(unproven);
-        possiblyIncomplete.addAll(command.staleDirectories());
+        var possiblyIncomplete = new TreeSet<>(command.staleDirectories());
+        possiblyIncomplete.removeAll(failedBefore(command, context));
+        possiblyIncomplete.addAll(unprovenDirectories(command, context));
         return possiblyIncomplete;
     }
 
@@ -242,16 +246,8 @@ final class RegisterBrokerDecider {
                 .orElse(Set.of());
     }
 
-    private static boolean hasOtherCompleteReplica(
-            PartitionState state, int nodeId, DecisionContext context) {
-        return Stream.concat(state.isr().stream(), state.elr().stream())
-                .anyMatch(node -> node != nodeId && !context.hasFailedDirectory(state, node));
-    }
-
-    /// Returns whether another replica is `recovering`. It may have more records than this one, in
-    /// which case the longer log must be elected.
-    private static boolean hasOtherRecoveringReplica(PartitionState state, int nodeId) {
-        return state.recovering().stream().anyMatch(node -> node != nodeId);
+    private static boolean hasOtherMember(PartitionState state) {
+        return state.isr().size() + state.elr().size() + state.recovering().size() > 1;
     }
 
     /// Returns whether this node may have lost records that were acknowledged from the page cache.

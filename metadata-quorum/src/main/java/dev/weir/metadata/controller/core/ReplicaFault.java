@@ -26,5 +26,9 @@ public enum ReplicaFault {
 
     /// The log was quarantined and is being refilled. The quarantined files may hold records that
     /// the new log lacks.
-    REFILLING
+    REFILLING,
+
+    /// The log ends in invalid bytes, and stays closed until the partition's state records that.
+    /// The replica is treated as unavailable. Reported only from feature level 7.
+    TORN_TAIL
 }

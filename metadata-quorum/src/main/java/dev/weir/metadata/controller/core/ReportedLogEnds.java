@@ -10,11 +10,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/// Stores the log end offsets that replicas report after an unclean restart or a quorum recovery,
-/// so that the controller can elect the longest log when the ISR and ELR are empty.
+/// Stores the log ends that the replicas of offline partitions report for a [LogComparison].
 ///
-/// The reports are kept in memory only, and brokers resend them to a new controller. Only
-/// partitions with `recovering` replicas are retained, which bounds the size. Owned by the
+/// The reports are kept in memory only, and brokers resend them to a new controller. They are
+/// discarded when the partition has a leader, because the logs can then change. Owned by the
 /// controller.
 final class ReportedLogEnds {
 
@@ -39,15 +38,15 @@ final class ReportedLogEnds {
                         .map(Report::end);
     }
 
-    /// Discards the reports for partitions that were deleted or have no `recovering` replicas left.
+    /// Discards the reports for partitions that were deleted or have a leader.
     void onApplied(ClusterImage image, ImageDelta delta) {
         for (var partition : delta.changedPartitions()) {
-            var isRecovering =
+            var isOffline =
                     image.topics()
                             .partition(partition)
-                            .filter(state -> !state.recovering().isEmpty())
+                            .filter(state -> state.leader().isEmpty())
                             .isPresent();
-            if (!isRecovering) {
+            if (!isOffline) {
                 byPartition.remove(partition);
             }
         }

@@ -52,6 +52,15 @@ final class RequestedElection {
                 changed.add(id);
             }
         }
+        if (records.isEmpty()
+                && command.kind() == ElectionKind.UNCLEAN
+                && command.salvagedNode().isEmpty()
+                && command.partitions().stream().anyMatch(id -> awaitsLogEnds(id, context))) {
+            return ControllerDecision.reject(
+                    Code.BUSY,
+                    "the replicas have not reported the ends of their logs yet; retry the"
+                            + " election");
+        }
         return ControllerDecision.accept(records, new CommandResult.LeadersElected(changed));
     }
 
@@ -107,32 +116,23 @@ final class RequestedElection {
                 : Optional.of(PartitionTransitions.withUncleanLeader(state, state.leader()));
     }
 
-    /// Runs an unclean election. Prefers the `recovering` replica with the longest log, because it
-    /// has the most committed records.
     private static Optional<PartitionState> unclean(
             TopicIdPartition id, PartitionState state, DecisionContext context) {
-        if (state.leader().isPresent()) {
-            return confirmUncleanLeader(state);
-        }
-        var live =
-                state.recovering().stream()
-                        .filter(node -> context.isLive(id, state, node))
-                        .toList();
-        if (!live.isEmpty()) {
-            var longest = PartitionLeaderElector.longestLog(id, live, context);
-            if (longest.isPresent()) {
-                return Optional.of(PartitionTransitions.electUnclean(state, longest.getAsInt()));
-            }
-            if (state.isReassigning()) {
-                // After a quorum recovery some of them may be empty, so wait for their reports.
-                return Optional.empty();
-            }
-        }
-        var candidates = new ArrayList<>(state.recovering());
-        candidates.addAll(state.replicas());
-        return candidates.stream()
-                .filter(node -> context.isLive(id, state, node))
-                .findFirst()
-                .map(node -> PartitionTransitions.electUnclean(state, node));
+        return state.leader().isPresent()
+                ? confirmUncleanLeader(state)
+                : LogComparison.electAmongLive(id, state, context);
+    }
+
+    /// Returns whether an unclean election that changed nothing has to wait for reports.
+    private static boolean awaitsLogEnds(TopicIdPartition id, DecisionContext context) {
+        return context.image()
+                .topics()
+                .partition(id)
+                .filter(state -> state.leader().isEmpty())
+                .filter(
+                        state ->
+                                !PartitionLeaderElector.live(id, state, state.replicas(), context)
+                                        .isEmpty())
+                .isPresent();
     }
 }

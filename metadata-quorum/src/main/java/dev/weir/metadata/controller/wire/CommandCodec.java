@@ -278,7 +278,8 @@ public final class CommandCodec {
                         .setUnprovenDirectories(bytes(command.unprovenDirectories()))
                         .setDirectoryUsers(bytes(command.lastIncarnations()))
                         .setOlderDirectories(bytes(command.staleDirectories()))
-                        .setOfflineDirectories(bytes(command.offlineDirectories()));
+                        .setOfflineDirectories(bytes(command.offlineDirectories()))
+                        .setTornJournalDirectories(bytes(command.tornJournalDirectories()));
         command.rack().ifPresent(message::setRack);
         return message.build();
     }
@@ -298,7 +299,8 @@ public final class CommandCodec {
                 ids(message.getUnprovenDirectories()),
                 ids(message.getDirectoryUsers()),
                 ids(message.getOlderDirectories()),
-                ids(message.getOfflineDirectories()));
+                ids(message.getOfflineDirectories()),
+                ids(message.getTornJournalDirectories()));
     }
 
     private static AlterPartition isr(ControllerCommand.AlterPartition command) {

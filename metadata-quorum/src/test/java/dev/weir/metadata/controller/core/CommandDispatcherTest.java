@@ -287,7 +287,8 @@ class CommandDispatcherTest {
                         .with(List.of(new BrokerFenced(1, 1)));
 
         // When
-        var decision = accepted(decide(elect(ElectionKind.UNCLEAN), orphan));
+        var context = ControllerFixtures.withEqualLogs(allLive(orphan), 2, 3);
+        var decision = accepted(CommandDispatcher.decide(elect(ElectionKind.UNCLEAN), context));
 
         // Then
         var next = p0(orphan.with(decision.records()));

@@ -129,6 +129,14 @@ final class ControllerFixtures {
         return context(image, connected.toArray(Integer[]::new));
     }
 
+    /// Makes the nodes report the same log end for [#P0], and returns the context.
+    static DecisionContext withEqualLogs(DecisionContext context, int... nodes) {
+        for (int node : nodes) {
+            context.logEnds().put(P0, node, incarnation(node), new ControllerCommand.LogEnd(1, 10));
+        }
+        return context;
+    }
+
     static ControllerCommand.CreateTopic createTopic(String name, int partitions, int rf) {
         return new ControllerCommand.CreateTopic(
                 new UUID(name.hashCode(), partitions),
@@ -153,6 +161,7 @@ final class ControllerFixtures {
                 1,
                 FeatureLevelSet.MAX_WEIR_VERSION_LEVEL,
                 isSameBoot,
+                List.of(),
                 List.of(),
                 List.of(),
                 List.of(),

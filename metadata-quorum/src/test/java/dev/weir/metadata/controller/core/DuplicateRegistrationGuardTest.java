@@ -227,6 +227,7 @@ class DuplicateRegistrationGuardTest {
                 List.of(),
                 List.of(),
                 List.of(),
+                List.of(),
                 List.of());
     }
 

@@ -230,7 +230,7 @@ class FaultyReplicaTrackerTest {
     @Test
     void uncleanElectionSkipsOfflineReplica() {
         var none = partition(3, List.of(), List.of(), List.of(), OptionalInt.empty());
-        var context = offline(none, 1);
+        var context = ControllerFixtures.withEqualLogs(offline(none, 1), 1, 2, 3);
         var election = new ElectLeaders(new TreeSet<>(List.of(P0)), ElectionKind.UNCLEAN);
 
         var records = accepted(RequestedElection.decide(election, context)).records();

@@ -56,7 +56,8 @@ class MultiDirectoryRegistrationTest {
                         plain.unprovenDirectories(),
                         plain.lastIncarnations(),
                         stale,
-                        offline);
+                        offline,
+                        List.of());
         var registered =
                 image.with(
                         accepted(RegisterBrokerDecider.decide(command, allLive(image))).records());
@@ -128,7 +129,7 @@ class MultiDirectoryRegistrationTest {
 
         assertThat(partitionOf(stale, 0).leader()).hasValue(1);
         assertThat(partitionOf(stale, 1).isr()).isEmpty();
-        assertThat(partitionOf(stale, 1).recovering()).containsExactly(1, 2);
+        assertThat(partitionOf(stale, 1).recovering()).containsExactly(1, 2, 3);
     }
 
     @Test

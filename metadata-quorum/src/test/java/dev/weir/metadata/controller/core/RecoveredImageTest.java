@@ -137,7 +137,8 @@ class RecoveredImageTest {
                 new ControllerCommand.ElectLeaders(
                         new TreeSet<>(List.of(P0)), ControllerCommand.ElectionKind.UNCLEAN);
 
-        assertThat(accepted(RequestedElection.decide(command, context)).records()).isEmpty();
+        assertThat(ControllerFixtures.rejectionCode(RequestedElection.decide(command, context)))
+                .isEqualTo(CommandRejection.Code.BUSY);
         var decision = RequestedElection.decide(command, onlyNode4HasRecords(context));
 
         assertThat(partition(image.with(accepted(decision).records())).leader()).hasValue(4);

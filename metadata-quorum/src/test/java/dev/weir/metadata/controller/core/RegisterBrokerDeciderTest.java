@@ -112,6 +112,7 @@ class RegisterBrokerDeciderTest {
                         List.of(),
                         List.of(),
                         List.of(),
+                        List.of(),
                         List.of());
 
         // When, Then

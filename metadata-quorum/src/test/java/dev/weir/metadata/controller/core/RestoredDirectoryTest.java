@@ -48,6 +48,7 @@ class RestoredDirectoryTest {
                 plain.directories(),
                 List.of(),
                 List.of(),
+                List.of(),
                 List.of());
     }
 
@@ -95,18 +96,15 @@ class RestoredDirectoryTest {
     }
 
     @Test
-    void soleMemberStaysInIsrAndLeadsAgain() {
+    void soleMemberIsComparedWithTheOtherReplicas() {
         var image = failed(image(partition(3, List.of(1), List.of())), 1);
         assertThat(p0(unfenced(image, 1, 2, 3)).leader()).isEmpty();
 
-        var registered = after(cleared(true), image);
-        var live = unfenced(registered, 1, 2, 3);
+        var live = unfenced(after(cleared(true), image), 1, 2, 3);
 
-        assertThat(p0(registered).leader()).isEmpty();
-        assertThat(p0(registered).uncleanEpoch()).isEqualTo(p0(registered).leaderEpoch());
         assertThat(isFailed(live)).isFalse();
-        assertThat(p0(live).isr()).containsExactly(1);
-        assertThat(p0(live).leader()).hasValue(1);
+        assertThat(p0(live).leader()).isEmpty();
+        assertThat(p0(live).recovering()).containsExactly(1, 2, 3);
     }
 
     @Test
@@ -132,13 +130,14 @@ class RestoredDirectoryTest {
     }
 
     @Test
-    void firstRestoredMemberLeadsAfterAllFailed() {
+    void firstRestoredMemberWaitsForTheOtherFailedOne() {
         var image = failed(image(partition(3, List.of(1, 2), List.of())), 1, 2);
 
         var live = unfenced(after(cleared(true), image), 1, 2, 3);
 
-        assertThat(p0(live).leader()).hasValue(1);
-        assertThat(p0(live).isr()).containsExactly(1);
+        assertThat(p0(live).leader()).isEmpty();
+        assertThat(p0(live).isr()).containsExactly(2);
+        assertThat(p0(live).recovering()).containsExactly(1);
     }
 
     @Test
@@ -150,14 +149,15 @@ class RestoredDirectoryTest {
     }
 
     @Test
-    void soleMemberOfReplicatedTopicRecoversAfterReboot() {
+    void onlyReplicaRecoversInAnUncleanElection() {
         var scope = new ConfigScope.Topic(ControllerFixtures.TOPIC);
         var relaxed = new ConfigSet(scope, ConfigKeys.DURABILITY.name(), ConfigKeys.REPLICATED);
-        var image = failed(image(partition(3, List.of(1), List.of())), 1).with(List.of(relaxed));
+        var image = failed(image(partition(1, List.of(1), List.of())), 1).with(List.of(relaxed));
 
         var registered = after(cleared(false), image);
 
         assertThat(p0(registered).recovering()).containsExactly(1);
         assertThat(p0(unfenced(registered, 1, 2, 3)).leader()).hasValue(1);
+        assertThat(p0(unfenced(registered, 1, 2, 3)).uncleanEpoch()).isPositive();
     }
 }

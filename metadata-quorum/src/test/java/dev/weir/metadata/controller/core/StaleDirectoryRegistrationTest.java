@@ -45,6 +45,7 @@ class StaleDirectoryRegistrationTest {
                         plain.unprovenDirectories(),
                         List.of(lastIncarnations),
                         List.of(),
+                        List.of(),
                         List.of());
         var decision = accepted(RegisterBrokerDecider.decide(command, allLive(image)));
         return p0(image.with(decision.records()));
@@ -65,10 +66,10 @@ class StaleDirectoryRegistrationTest {
     }
 
     @Test
-    void staleReplicaStaysIfNoOtherIsComplete() {
+    void staleReplicaIsComparedWithAllOthersIfNoneIsComplete() {
         var alone = partition(3, List.of(1), List.of());
 
-        assertThat(after(alone, EARLIER, NEXT).isr()).containsExactly(1);
+        assertThat(after(alone, EARLIER, NEXT).recovering()).containsExactly(1, 2, 3);
     }
 
     @Test

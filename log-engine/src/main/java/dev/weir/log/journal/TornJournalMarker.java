@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.journal;
+
+import dev.weir.log.disk.Disk;
+
+import java.nio.file.Path;
+
+/// The empty file `torn-journal`, which records that a replayed journal ended in an invalid frame.
+/// The replay removes the journal, so the file keeps that fact until the controller knows it.
+///
+/// Not thread-safe: there must be a single writer per directory.
+public final class TornJournalMarker {
+
+    private static final String FILE = "torn-journal";
+
+    private TornJournalMarker() {}
+
+    /// Durable on return.
+    static void create(Disk disk, Path directory) {
+        if (!exists(disk, directory)) {
+            disk.create(directory.resolve(FILE)).close();
+        }
+        disk.syncDirectory(directory);
+    }
+
+    /// Returns whether the directory has the file.
+    public static boolean exists(Disk disk, Path directory) {
+        return disk.exists(directory.resolve(FILE));
+    }
+
+    /// Deletes the file if it exists. It may return after a crash, which only repeats a comparison.
+    public static void delete(Disk disk, Path directory) {
+        if (exists(disk, directory)) {
+            disk.delete(directory.resolve(FILE));
+        }
+    }
+}

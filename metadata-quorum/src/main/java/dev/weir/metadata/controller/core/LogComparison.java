@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
+import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// Chooses the leader of a partition when no live replica is known to have all committed records.
+///
+/// The leader is always the candidate with the *longest log*: the one whose last batch has the
+/// highest leader epoch and, among those, the highest offset. The cases differ only in the replicas
+/// that they wait for, and in whether the election is unclean, which means that it may lose
+/// committed records. Source: KIP-966 and ADR 0046. Stateless.
+final class LogComparison {
+
+    private static final Comparator<LogEnd> BY_LENGTH =
+            Comparator.comparingInt(LogEnd::lastEpoch).thenComparingLong(LogEnd::endOffset);
+
+    /// Sorts below the end of an empty log.
+    private static final LogEnd UNKNOWN_END = new LogEnd(-1, -1);
+
+    private LogComparison() {}
+
+    /// Elects a leader if waiting for more replicas could not find a better one.
+    ///
+    /// - Two members with a torn tail have all committed records between them, unless both disks
+    ///   have corrupted the same last record. The only member's torn tail was never acknowledged,
+    ///   as far as any replica can tell. These elections are clean.
+    /// - If the ISR and the ELR are empty, all `recovering` replicas must be live, and the election
+    ///   is unclean.
+    ///
+    /// @return the new state, or empty while a replica or its report is missing
+    static Optional<PartitionState> electIfConclusive(
+            TopicIdPartition id, PartitionState partition, DecisionContext context) {
+        var torn = PartitionLeaderElector.live(id, partition, partition.tornTails(), context);
+        var recovering =
+                PartitionLeaderElector.live(id, partition, partition.recovering(), context);
+        int memberCount = partition.isr().size() + partition.elr().size();
+        if (memberCount == 0) {
+            return recovering.equals(partition.recovering())
+                    ? longestLog(id, partition, recovering, context)
+                            .map(node -> PartitionTransitions.electUnclean(partition, node))
+                    : Optional.empty();
+        }
+        if (torn.size() < Math.min(2, memberCount)) {
+            return Optional.empty();
+        }
+        var candidates = new ArrayList<>(torn);
+        candidates.addAll(recovering);
+        int min = context.minInsyncReplicas(id.topicId(), partition);
+        return longestLog(id, partition, candidates, context)
+                .map(node -> PartitionTransitions.electFromElr(partition, node, min));
+    }
+
+    /// Elects the longest log among the live replicas, without waiting for the others. The election
+    /// is unclean.
+    ///
+    /// @return the new state, or empty if no replica is live or a report is missing
+    static Optional<PartitionState> electAmongLive(
+            TopicIdPartition id, PartitionState partition, DecisionContext context) {
+        var live = PartitionLeaderElector.live(id, partition, partition.replicas(), context);
+        return longestLog(id, partition, live, context)
+                .map(node -> PartitionTransitions.electUnclean(partition, node));
+    }
+
+    /// Returns the first candidate with the longest log, or empty until all have reported.
+    private static Optional<Integer> longestLog(
+            TopicIdPartition id,
+            PartitionState partition,
+            List<Integer> candidates,
+            DecisionContext context) {
+        if (candidates.size() <= 1) {
+            return candidates.stream().findFirst();
+        }
+        int longest = candidates.getFirst();
+        var longestEnd = UNKNOWN_END;
+        for (int node : candidates) {
+            var reported = reportedEnd(id, node, context);
+            if (reported.isEmpty() && willReport(partition, node, context)) {
+                return Optional.empty();
+            }
+            var end = reported.orElse(UNKNOWN_END);
+            if (BY_LENGTH.compare(end, longestEnd) > 0) {
+                longest = node;
+                longestEnd = end;
+            }
+        }
+        return Optional.of(longest);
+    }
+
+    /// Earlier versions of Weir report only the logs of `recovering` replicas.
+    private static boolean willReport(PartitionState partition, int node, DecisionContext context) {
+        return partition.recovering().contains(node)
+                || context.image()
+                        .brokers()
+                        .broker(node)
+                        .filter(
+                                broker ->
+                                        broker.registration().weirVersionMax()
+                                                >= FeatureLevelSet.RECOVERY_LEVEL)
+                        .isPresent();
+    }
+
+    private static Optional<LogEnd> reportedEnd(
+            TopicIdPartition id, int node, DecisionContext context) {
+        return context.image()
+                .brokers()
+                .broker(node)
+                .flatMap(broker -> context.logEnds().logEndOf(id, node, broker.incarnation()));
+    }
+}
