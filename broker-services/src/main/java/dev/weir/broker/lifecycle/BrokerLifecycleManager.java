@@ -77,6 +77,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     private boolean isStalled;
 
     private long lastFaultCheckNs = System.nanoTime();
+    private boolean hasAppliedImage;
     private boolean isClosing;
 
     /// The parts of the node that the lifecycle manager reads and notifies.
@@ -135,7 +136,16 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     /// Reports that `image` has been applied to the replicas. Called on the thread that applies
     /// images.
     public void onImageApplied(ClusterImage image) {
-        post(new LifecycleEvent.ImageApplied(image));
+        enqueue(
+                () -> {
+                    if (!hasAppliedImage) {
+                        // The controller must know the faults of the opened logs before this node
+                        // is live.
+                        hasAppliedImage = true;
+                        checkFaults();
+                    }
+                    step(new LifecycleEvent.ImageApplied(image));
+                });
     }
 
     /// Starts a controlled shutdown, which moves leaderships to other nodes.
@@ -203,8 +213,16 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     private void tick() {
         nextTick = null;
         step(new LifecycleEvent.Tick());
-        try {
+        if (System.nanoTime() - lastFaultCheckNs
+                >= TimeUnit.MILLISECONDS.toNanos(FAULT_CHECK_INTERVAL_MS)) {
             checkFaults();
+        }
+    }
+
+    private void checkFaults() {
+        lastFaultCheckNs = System.nanoTime();
+        try {
+            pollFaults();
         } catch (RuntimeException | Error e) {
             LOG.error("Failed to check for faulty replicas", e);
         }
@@ -239,12 +257,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
 
     /// Polls all replicas for faults, which detects every failure and recovery regardless of its
     /// cause.
-    private void checkFaults() {
-        var nowNs = System.nanoTime();
-        if (nowNs - lastFaultCheckNs < TimeUnit.MILLISECONDS.toNanos(FAULT_CHECK_INTERVAL_MS)) {
-            return;
-        }
-        lastFaultCheckNs = nowNs;
+    private void pollFaults() {
         var current = new TreeMap<TopicIdPartition, ReplicaFault>();
         var stalled = updateStalled();
         for (var partition : node.partitions().all()) {

@@ -30,8 +30,9 @@ import java.util.UUID;
 /// A process registers once. It first asks the active controller for the node's current
 /// registration and names it as the one to replace, so that a delayed registration cannot replace a
 /// newer one (KIP-903). It ignores images older than its registration, and opens its heartbeat
-/// stream only after its replicas have applied an image that includes the registration. The
-/// controller alone decides on fencing; the broker can only keep sending heartbeats.
+/// stream only after its replicas have applied an image that includes the registration, and the
+/// controller knows which of them are faulty. Otherwise a faulty replica could displace the rest of
+/// its ISR. The controller alone decides on fencing; the broker can only keep sending heartbeats.
 ///
 /// Not thread-safe: driven by one manager or by the simulator.
 public final class BrokerLifecycle {
@@ -126,6 +127,12 @@ public final class BrokerLifecycle {
             case LifecycleEvent.ShutdownRequested(var timeoutMs) ->
                     shutdown.start(phase == Phase.JOINED, timeoutMs, nowMs, effects);
             case LifecycleEvent.Tick _ -> tick(nowMs, effects);
+        }
+        if (phase == Phase.REGISTERED
+                && hasAppliedRegistration()
+                && faults.isUpToDate()
+                && !shutdown.isStarted()) {
+            join(nowMs, effects);
         }
         shutdown.tick(calls, nowMs, effects);
         sendDueReports(nowMs, effects);
@@ -314,9 +321,6 @@ public final class BrokerLifecycle {
                                     + " and start this node again"));
                 return;
             }
-            if (phase == Phase.REGISTERED) {
-                join(nowMs, effects);
-            }
             var nowLive = !self.orElseThrow().isFenced();
             if (nowLive != isLive) {
                 isLive = nowLive;
@@ -357,6 +361,14 @@ public final class BrokerLifecycle {
                 .anyMatch(self.failedDirectories()::contains);
     }
 
+    private boolean hasAppliedRegistration() {
+        return appliedImage
+                .brokers()
+                .broker(template.nodeId())
+                .filter(self -> self.incarnation().equals(template.incarnation()))
+                .isPresent();
+    }
+
     private void join(long nowMs, List<LifecycleEffect> effects) {
         phase = Phase.JOINED;
         waitingFor = "waiting for the controller to unfence this node";
@@ -390,7 +402,8 @@ public final class BrokerLifecycle {
 
     /// Sends the reports that are due. Each is retried until the controller has received it.
     private void sendDueReports(long nowMs, List<LifecycleEffect> effects) {
-        if (!isStreaming || phase == Phase.FAILED) {
+        boolean isJoining = phase == Phase.REGISTERED && hasAppliedRegistration();
+        if (!(isStreaming || isJoining) || phase == Phase.FAILED) {
             return;
         }
         var due = logEndReporter.pollDuePartitions(nowMs);

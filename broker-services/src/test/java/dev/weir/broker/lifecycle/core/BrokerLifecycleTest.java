@@ -333,6 +333,18 @@ class BrokerLifecycleTest {
     }
 
     @Test
+    void opensItsSessionOnlyAfterTheControllerKnowsItsFaultyReplicas() {
+        script.register();
+        offline(PARTITION);
+
+        var applied = script.applyImage();
+
+        assertThat(of(LifecycleEffect.OpenSession.class, applied)).isEmpty();
+        var accepted = script.committed(call(applied).callId(), new CommandResult.Done());
+        assertThat(of(LifecycleEffect.OpenSession.class, accepted)).hasSize(1);
+    }
+
+    @Test
     void reportsFaultyReplicasUntilAcceptedByEachController() {
         script.join();
         script.applyImage();
