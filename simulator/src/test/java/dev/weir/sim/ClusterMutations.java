@@ -313,6 +313,18 @@ final class ClusterMutations {
                             "possiblyIncomplete.contains(directory)",
                             "directory.version() > 99"),
                     inController(
+                            "a replica with a torn tail leads without a comparison",
+                            "A1 B1 H",
+                            "LogComparison",
+                            "Math.min(2, memberCount)",
+                            "1"),
+                    inController(
+                            "the shorter of two logs is elected",
+                            "A1 B1 H Q",
+                            "LogComparison",
+                            "BY_LENGTH.compare(end, longestEnd) > 0",
+                            "longestEnd == UNKNOWN_END || BY_LENGTH.compare(end, longestEnd) < 0"),
+                    inController(
                             "a replica that lost its page cache keeps its membership",
                             "Q",
                             "RegisterBrokerDecider",

@@ -103,6 +103,9 @@ final class ClusterSimulation {
             if (checker.violation() == null) {
                 DuplicateNodePhase.run(this);
             }
+            if (checker.violation() == null) {
+                CorruptTailPhase.run(this);
+            }
         } catch (RuntimeException | Error e) {
             checker.onUnexpectedException("simulation", e);
         }

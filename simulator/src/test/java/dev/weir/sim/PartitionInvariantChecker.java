@@ -438,6 +438,7 @@ final class PartitionInvariantChecker {
                 next.leaderEpoch() == last.leaderEpoch()
                         && next.isr().equals(last.isr())
                         && next.elr().equals(last.elr())
+                        && next.tornTails().equals(last.tornTails())
                         && next.recovering().equals(last.recovering())
                         && next.directories().equals(last.directories())
                         && next.finalReplicas().equals(last.finalReplicas())

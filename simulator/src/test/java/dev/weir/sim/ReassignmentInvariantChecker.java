@@ -105,13 +105,14 @@ final class ReassignmentInvariantChecker {
     }
 
     /// A non-empty ELR stops all commits, and shows that the controller finds the ISR too small.
+    /// Only a replica with a torn tail enters it for another reason.
     private void checkMinInsync(
             int partition, PartitionState last, PartitionState next, ClusterImage image) {
         int min = minInsync(next, image);
         maxMinInsync
                 .computeIfAbsent(partition, _ -> new TreeMap<>())
                 .merge(next.leaderEpoch(), min, Math::max);
-        if (next.isr().size() >= min && !next.elr().isEmpty()) {
+        if (next.isr().size() >= min && !next.elr().equals(next.tornTails())) {
             fail("K1", "there is an ELR although " + min + " in-sync replicas suffice", last, next);
         }
     }

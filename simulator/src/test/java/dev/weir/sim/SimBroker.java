@@ -144,8 +144,11 @@ final class SimBroker {
     private void tick() {
         engine.scheduleOn(node, LIFECYCLE_TICK_MS, "lifecycle", this::tick);
         step(new LifecycleEvent.Tick());
-        if (simulation.corruptionInjector().isEnabled()
-                && engine.nowMs() - lastFaultCheckMs >= FAULTS_MS) {
+        boolean mayHaveFaults =
+                simulation.corruptionInjector().isEnabled()
+                        || storage.hasTornTails()
+                        || !faults.isEmpty();
+        if (mayHaveFaults && engine.nowMs() - lastFaultCheckMs >= FAULTS_MS) {
             lastFaultCheckMs = engine.nowMs();
             checkForFaults();
         }
@@ -267,6 +270,9 @@ final class SimBroker {
     private void followed(ClusterImage image) {
         followed = image;
         storage.deleteStrays();
+        if (storage.hasTornTails()) {
+            checkForFaults();
+        }
         on(new LifecycleEvent.ImageApplied(image));
     }
 

@@ -267,6 +267,10 @@ final class SimNodeStorage implements PartitionRegistry {
         directory.onTornJournalReported();
     }
 
+    boolean hasTornTails() {
+        return !tornTails.isEmpty();
+    }
+
     boolean hasTornJournal() {
         return directory.hasTornJournal();
     }
