@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.broker.admin.core.RackMap;
 import dev.weir.cli.cert.ClusterDirectory;
 import dev.weir.cli.cert.ClusterManifest;
 import dev.weir.cli.cert.NodeHost;
+
+import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -16,9 +19,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 
 /// The `weir cluster init` command, which creates the files of a secure cluster offline.
 @Command(
@@ -28,18 +34,21 @@ import java.util.concurrent.Callable;
             "Creates a secure cluster offline: a certificate authority, one directory to copy to"
                     + " each host, and the profile of an administrator.",
             "Each node's directory has its configuration, its certificate and its formatted data"
-                + " directory. The first three nodes are the voters. A node uses its port and the"
-                + " four following ones."
+                    + " directory. The first three nodes are the voters or, with --racks, the first"
+                    + " three in distinct racks. A node uses its port and the four following ones."
         },
         footer = {
             "",
             "Examples:",
             "  weir cluster init --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --out prod",
+            "  weir cluster init --hosts n1,n2,n3,n4,n5,n6 --racks a,a,b,b,c,c --out prod",
             "  weir cluster init --add-host 10.0.0.4 --out prod",
             "  weir cluster init --hosts 1=a.example,2=b.example,5=c.example --out prod"
                     + " --certificates-only"
         })
 final class ClusterInitCommand implements Callable<Integer> {
+
+    private static final Pattern RACK = Pattern.compile("[A-Za-z0-9._/-]{1,255}");
 
     @ArgGroup(multiplicity = "1")
     private Hosts hosts = new Hosts();
@@ -52,6 +61,15 @@ final class ClusterInitCommand implements Callable<Integer> {
                     "The directory to create. Keep it safe: it contains the key that signs all"
                             + " certificates.")
     private Path root = Path.of("");
+
+    @Option(
+            names = "--racks",
+            split = ",",
+            paramLabel = "RACK",
+            description =
+                    "The rack or availability zone of each host, in the same order. Sets"
+                            + " broker.rack, and spreads the voters over the racks.")
+    private List<String> rackNames = new ArrayList<>();
 
     @Option(
             names = "--extra-names",
@@ -108,9 +126,12 @@ final class ClusterInitCommand implements Callable<Integer> {
     private void create() throws IOException {
         var clusterId = isCertificatesOnly ? null : UUID.randomUUID();
         var nodes = parse("--hosts", hosts.initial, List.of());
+        var racks = racksOf(nodes, clusterId);
         ClusterManifest manifest;
         try {
-            manifest = new ClusterManifest(clusterId, nodes, extraNames);
+            manifest =
+                    new ClusterManifest(
+                            clusterId, NodeConfigWriter.votersFirst(nodes, racks), extraNames);
         } catch (IllegalArgumentException e) {
             throw new CommandFailedException("--extra-names: " + e.getMessage(), e);
         }
@@ -124,7 +145,7 @@ final class ClusterInitCommand implements Callable<Integer> {
         try {
             var directory = ClusterDirectory.create(root, manifest, duration);
             if (clusterId != null) {
-                NodeConfigWriter.writeCluster(directory, clusterId);
+                NodeConfigWriter.writeCluster(directory, clusterId, racks);
             }
             report(directory, nodes);
         } catch (IOException | RuntimeException e) {
@@ -141,6 +162,7 @@ final class ClusterInitCommand implements Callable<Integer> {
         }
         var directory = ClusterDirectory.open(root);
         var nodes = parse("--add-host", hosts.added, directory.manifest().nodes());
+        var racks = racksOf(nodes, directory.manifest().clusterId());
         for (var node : nodes) {
             if (Files.exists(directory.nodeDirectory(node))) {
                 throw new CommandFailedException(
@@ -152,10 +174,38 @@ final class ClusterInitCommand implements Callable<Integer> {
         var clusterId = directory.manifest().clusterId();
         if (clusterId != null) {
             for (var node : nodes) {
-                NodeConfigWriter.writeObserver(directory, node, clusterId);
+                NodeConfigWriter.writeObserver(directory, node, clusterId, racks);
             }
         }
         report(directory, nodes);
+    }
+
+    /// @param clusterId null if only certificates are written
+    private RackMap racksOf(List<NodeHost> nodes, @Nullable UUID clusterId) {
+        if (rackNames.isEmpty()) {
+            return new RackMap(Map.of());
+        }
+        if (clusterId == null) {
+            throw new CommandFailedException(
+                    "--racks has no effect on certificates: set broker.rack in each node's"
+                            + " configuration instead");
+        }
+        if (rackNames.size() != nodes.size()) {
+            throw new CommandFailedException(
+                    "--racks has %d entries for %d hosts: name the rack of each host"
+                            .formatted(rackNames.size(), nodes.size()));
+        }
+        var byNode = new HashMap<Integer, String>();
+        for (int i = 0; i < nodes.size(); i++) {
+            var name = rackNames.get(i);
+            if (!RACK.matcher(name).matches()) {
+                throw new CommandFailedException(
+                        "--racks: '%s' is not 1 to 255 letters, digits, '.', '_', '/' or '-'"
+                                .formatted(name));
+            }
+            byNode.put(nodes.get(i).nodeId(), name);
+        }
+        return new RackMap(byNode);
     }
 
     private static List<NodeHost> parse(

@@ -2,6 +2,7 @@
 package dev.weir.cli;
 
 import dev.weir.broker.NodeDirectories;
+import dev.weir.broker.admin.core.RackMap;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.config.VoterConfig;
@@ -14,6 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
@@ -24,14 +27,24 @@ final class NodeConfigWriter {
 
     private NodeConfigWriter() {}
 
-    /// Prepares all nodes of a new cluster. The first three are voters, or only the first if there
-    /// are fewer.
-    static void writeCluster(ClusterDirectory directory, UUID clusterId) throws IOException {
+    /// Moves the nodes that should vote to the front: the first three in distinct racks, as far as
+    /// there are enough racks.
+    static List<NodeHost> votersFirst(List<NodeHost> nodes, RackMap racks) {
+        var voters = racks.spread(nodes.stream().map(NodeHost::nodeId).toList(), VOTER_COUNT);
+        return nodes.stream()
+                .sorted(Comparator.comparing(node -> !voters.contains(node.nodeId())))
+                .toList();
+    }
+
+    /// Prepares all nodes of a new cluster. The first three of the manifest are voters, or only the
+    /// first if there are fewer.
+    static void writeCluster(ClusterDirectory directory, UUID clusterId, RackMap racks)
+            throws IOException {
         var nodes = directory.manifest().nodes();
         var voters = nodes.subList(0, nodes.size() < VOTER_COUNT ? 1 : VOTER_COUNT);
         var entries = new ArrayList<String>();
         for (var node : voters) {
-            entries.add(write(directory, node, clusterId, "").toString());
+            entries.add(write(directory, node, clusterId, racks, "").toString());
         }
         for (var node : voters) {
             Files.writeString(
@@ -40,12 +53,13 @@ final class NodeConfigWriter {
                     StandardOpenOption.APPEND);
         }
         for (var node : nodes.subList(voters.size(), nodes.size())) {
-            writeObserver(directory, node, clusterId);
+            writeObserver(directory, node, clusterId, racks);
         }
     }
 
     /// Prepares a node that joins through the other nodes and does not vote.
-    static void writeObserver(ClusterDirectory directory, NodeHost node, UUID clusterId)
+    static void writeObserver(
+            ClusterDirectory directory, NodeHost node, UUID clusterId, RackMap racks)
             throws IOException {
         var bootstrap =
                 directory.manifest().nodes().stream()
@@ -53,11 +67,15 @@ final class NodeConfigWriter {
                         .limit(VOTER_COUNT)
                         .map(other -> other.address(Listener.INTERNAL).toString())
                         .collect(Collectors.joining(","));
-        var _ = write(directory, node, clusterId, "cluster.bootstrap=" + bootstrap + "\n");
+        var _ = write(directory, node, clusterId, racks, "cluster.bootstrap=" + bootstrap + "\n");
     }
 
     private static VoterConfig write(
-            ClusterDirectory directory, NodeHost node, UUID clusterId, String extraLines)
+            ClusterDirectory directory,
+            NodeHost node,
+            UUID clusterId,
+            RackMap racks,
+            String extraLines)
             throws IOException {
         var text =
                 new StringBuilder(
@@ -70,6 +88,10 @@ final class NodeConfigWriter {
                         tls.dir=tls
                         """
                                 .formatted(clusterId, node.nodeId()));
+        var rack = racks.byNode().get(node.nodeId());
+        if (rack != null) {
+            text.append("broker.rack=" + rack + "\n");
+        }
         for (var listener : Listener.values()) {
             var key = listener.addressKey().name();
             text.append(key + "=" + node.bindAddress(listener) + "\n");

@@ -175,6 +175,27 @@ class CertCommandTest {
         assertThat(root).isEmptyDirectory();
     }
 
+    @Test
+    void initSpreadsTheVotersOverTheRacks() {
+        var hosts = "10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4";
+        assertThat(weir("cluster", "init", "--hosts", hosts, "--racks", "a,b", "--out", root))
+                .contains("--racks has 2 entries for 4 hosts");
+
+        weir("cluster", "init", "--hosts", hosts, "--racks", "a,a,b,c", "--out", root);
+        weir("cluster", "init", "--add-host", "10.0.0.5", "--racks", "b", "--out", root);
+
+        assertThat(BrokerConfig.load(root.resolve("node-4/weir.properties")).quorumVoters())
+                .map(voter -> voter.address().host())
+                .containsExactly("10.0.0.1", "10.0.0.3", "10.0.0.4");
+        var bootstrap = "cluster.bootstrap=10.0.0.1:9402,10.0.0.3:9402,10.0.0.4:9402";
+        assertThat(root.resolve("node-2/weir.properties"))
+                .content()
+                .contains("broker.rack=a", bootstrap);
+        assertThat(root.resolve("node-5/weir.properties"))
+                .content()
+                .contains("broker.rack=b", bootstrap);
+    }
+
     private static void loadInKafka(Path file) throws IOException {
         var properties = new Properties();
         try (var in = Files.newInputStream(file);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin;
 
+import dev.weir.broker.admin.core.VoterSelection;
 import dev.weir.broker.admin.core.VoterStepPlanner;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
@@ -150,6 +151,8 @@ final class VoterChangeOperation {
             requireFeatureLevel();
         }
         warnAboutSize(nodeIds.size());
+        VoterSelection.rackWarning(metadata.image().brokers(), List.copyOf(nodeIds))
+                .ifPresent(warnings::add);
         return change(target);
     }
 

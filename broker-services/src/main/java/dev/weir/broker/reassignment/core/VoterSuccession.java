@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.reassignment.core;
 
+import dev.weir.broker.admin.core.RackMap;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -37,16 +37,13 @@ public final class VoterSuccession {
     }
 
     private static Optional<BrokerState> findSuccessor(BrokersImage brokers, Set<Integer> voters) {
-        var racks =
-                voters.stream()
-                        .flatMap(node -> brokers.broker(node).stream())
-                        .flatMap(broker -> broker.registration().rack().stream())
-                        .toList();
+        var racks = RackMap.of(brokers);
         return brokers.assignable().stream()
                 .filter(broker -> !voters.contains(broker.nodeId()))
                 .min(
                         Comparator.comparing(VoterSuccession::isDown)
-                                .thenComparingInt(broker -> votersInRack(broker, racks)));
+                                .thenComparingInt(
+                                        broker -> racks.inSameRack(broker.nodeId(), voters)));
     }
 
     private static boolean isDown(BrokerState broker) {
@@ -64,13 +61,6 @@ public final class VoterSuccession {
                         node ->
                                 "node %d, which is down, to become a voter; start it, or shrink the quorum with 'weir cluster voters'"
                                         .formatted(node));
-    }
-
-    private static int votersInRack(BrokerState broker, List<String> voterRacks) {
-        return broker.registration()
-                .rack()
-                .map(rack -> Collections.frequency(voterRacks, rack))
-                .orElse(0);
     }
 
     /// Returns a warning if the quorum shrinks.
