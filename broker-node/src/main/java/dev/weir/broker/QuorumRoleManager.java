@@ -170,6 +170,11 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         if (status.leaderId().isEmpty()) {
             return Optional.of("the metadata quorum has no leader");
         }
+        // An observer remembers the last leader that it was told of, even without a connection.
+        var feed = observer;
+        if (feed != null && !feed.isReceiving()) {
+            return Optional.of("the node receives no metadata from a voter that knows a leader");
+        }
         if (isListedWithOtherDirectory(status, Optional.of(status.directoryId()))
                 || replacer.isReplacing()) {
             return Optional.of("the node has not taken its place as a voter yet");
