@@ -5,10 +5,12 @@ import dev.weir.api.v1.ExplainClusterResponse;
 import dev.weir.api.v1.ExplainGroupResponse;
 import dev.weir.api.v1.ExplainPartitionResponse;
 import dev.weir.api.v1.ExplainRecordResponse;
+import dev.weir.api.v1.FailureImpact;
 import dev.weir.api.v1.Finding;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.ReplicaProgress;
 import dev.weir.api.v1.StoredBatch;
+import dev.weir.broker.explain.core.FindingText;
 import dev.weir.client.TopicPartition;
 
 import java.time.Instant;
@@ -25,6 +27,7 @@ final class ExplainFormatter {
         var lines = new ArrayList<String>();
         lines.add(response.getTitle());
         lines.add(response.getDetail());
+        lines.addAll(faultTolerance(response));
         for (var finding : response.getFindingsList()) {
             lines.add("");
             lines.add(
@@ -47,6 +50,30 @@ final class ExplainFormatter {
             }
         }
         return lines;
+    }
+
+    /// Returns a line for the loss of a node and of a rack, as far as their effect is known.
+    static List<String> faultTolerance(ExplainClusterResponse response) {
+        var tolerance = response.getFaultTolerance();
+        var lines = new ArrayList<String>();
+        if (tolerance.hasNodeLoss()) {
+            lines.add("survives the loss of any one node: " + describe(tolerance.getNodeLoss()));
+        }
+        if (tolerance.hasRackLoss()) {
+            lines.add("survives the loss of any one rack: " + describe(tolerance.getRackLoss()));
+        }
+        return lines;
+    }
+
+    private static String describe(FailureImpact impact) {
+        var atRisk = new ArrayList<String>();
+        if (!impact.getQuorumSurvives()) {
+            atRisk.add("the metadata quorum");
+        }
+        if (impact.getPartitionsAtRisk() > 0) {
+            atRisk.add("writes to " + FindingText.partitions(impact.getPartitionsAtRisk()));
+        }
+        return impact.getSurvives() ? "yes" : "no (at risk: " + String.join(" and ", atRisk) + ")";
     }
 
     static List<String> partition(TopicPartition partition, ExplainPartitionResponse response) {

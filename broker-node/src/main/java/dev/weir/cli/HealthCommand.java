@@ -19,6 +19,8 @@ import java.util.concurrent.TimeUnit;
         description = {
             "Shows the cluster's health: healthy, degraded, unhealthy or unknown, and the findings."
                     + " 'weir explain cluster' shows the same findings with their remedies.",
+            "Also shows whether the cluster survives the loss of any one node and of any one rack,"
+                    + " and the commands that correct it.",
             "The cluster is ready for the next step of a rolling restart when every node is"
                     + " unfenced and reachable, every voter is in contact with the controller, no"
                     + " partition is under-replicated and no other fault is reported. Lagging"
@@ -34,6 +36,7 @@ import java.util.concurrent.TimeUnit;
             "Examples:",
             "  weir cluster health",
             "  weir cluster health --output json | jq -r .status",
+            "  weir cluster health --output json | jq -e .faultTolerance.rackLoss.survives",
             "  systemctl restart weir && weir cluster health --wait --timeout 600"
         })
 final class HealthCommand extends ClientCommand {
@@ -121,7 +124,13 @@ final class HealthCommand extends ClientCommand {
                                             "notices",
                                             health.getNoticesList().stream()
                                                     .map(ProtoJsonConverter::of)
-                                                    .toList()));
+                                                    .toList())
+                                    .put(
+                                            "faultTolerance",
+                                            health.hasFaultTolerance()
+                                                    ? ProtoJsonConverter.of(
+                                                            health.getFaultTolerance())
+                                                    : null));
         } else {
             out().println(
                             status(health)
@@ -130,6 +139,10 @@ final class HealthCommand extends ClientCommand {
             health.getFindingsList().forEach(finding -> out().println(line(finding)));
             health.getNoticesList()
                     .forEach(notice -> out().println("  note: " + notice.getTitle()));
+            ExplainFormatter.faultTolerance(health).forEach(out()::println);
+            health.getFaultTolerance()
+                    .getCommandsList()
+                    .forEach(command -> out().println("  to correct: " + command));
             if (!isHealthy(health)) {
                 out().println(
                                 (health.getReady() ? "ready" : "not ready")

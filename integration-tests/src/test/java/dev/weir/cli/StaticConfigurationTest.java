@@ -189,7 +189,9 @@ class StaticConfigurationTest {
     @Test
     @Tag("long")
     void firstNodeOfAGrownClusterDoesNotElectItselfAfterItsHistoryIsDiscarded() {
-        startWithTopic(1, 3);
+        operator.configureStatically(1, 3);
+        cluster.start(1, 2, 3);
+        operator.run("topic create orders").succeeded();
         assertThat(operator.run("cluster voters 1,2,3").err()).contains("add cluster.bootstrap");
         cluster.stop(1);
         var voters =
@@ -210,6 +212,26 @@ class StaticConfigurationTest {
         cluster.start(1);
 
         assertThat(operator.runOn(1, "topic list").succeeded()).contains("orders");
+    }
+
+    @Test
+    @Tag("long")
+    void grownClusterIsNotReadyWithOneVoterAndNeitherAreItsObserversWithoutIt() {
+        operator.configureStatically(1, 3);
+        cluster.start(1, 2, 3);
+        await(() -> operator.run("cluster health").out(), "to correct: weir cluster voters 1,2,3");
+        assertThat(operator.run("cluster health --output json").out())
+                .contains("\"ready\":false", "TOO_FEW_VOTERS", "\"quorumSurvives\":false");
+        awaitReady(2);
+
+        cluster.stop(1);
+        await(() -> probe(2, "readiness"), "receives no metadata");
+        cluster.start(1);
+        awaitReady(1, 2, 3);
+
+        operator.run("cluster voters 1,2,3").succeeded();
+        operator.awaitReady();
+        await(() -> operator.run("cluster health").out(), "loss of any one node: yes");
     }
 
     private void startWithTopic(int initialCount, int count) {

@@ -6,6 +6,7 @@ import dev.weir.api.v1.ExplainClusterResponse;
 import dev.weir.api.v1.ExplainGroupResponse;
 import dev.weir.api.v1.ExplainPartitionResponse;
 import dev.weir.api.v1.ExplainRecordResponse;
+import dev.weir.api.v1.FailureImpact;
 import dev.weir.api.v1.FindingCode;
 import dev.weir.api.v1.HealthStatus;
 import dev.weir.api.v1.PartitionDescription;
@@ -18,6 +19,7 @@ import dev.weir.broker.explain.PartitionExplanation;
 import dev.weir.broker.explain.core.Finding;
 import dev.weir.broker.group.wire.GroupDescriptionMessages;
 import dev.weir.broker.health.core.ClusterHealth;
+import dev.weir.broker.health.core.FaultTolerance;
 import dev.weir.broker.health.core.QuorumHealth;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetInspection.BatchHeader;
@@ -88,6 +90,7 @@ final class ExplainMessages {
                         .setStatus(HealthStatus.valueOf("HEALTH_STATUS_" + health.status().name()))
                         .setReady(health.isReady());
         health.quorum().ifPresent(quorum -> message.setQuorum(margin(quorum)));
+        health.faultTolerance().ifPresent(known -> message.setFaultTolerance(tolerance(known)));
         for (var finding : health.findings()) {
             var findingMessage =
                     dev.weir.api.v1.ClusterFinding.newBuilder()
@@ -120,6 +123,23 @@ final class ExplainMessages {
                             .setCommand(notice.command()));
         }
         return message.build();
+    }
+
+    private static dev.weir.api.v1.FaultTolerance tolerance(FaultTolerance tolerance) {
+        var message =
+                dev.weir.api.v1.FaultTolerance.newBuilder()
+                        .setNodeLoss(impact(tolerance.nodeLoss()))
+                        .addAllCommands(tolerance.commands());
+        tolerance.rackLoss().ifPresent(loss -> message.setRackLoss(impact(loss)));
+        return message.build();
+    }
+
+    private static FailureImpact impact(FaultTolerance.Impact impact) {
+        return FailureImpact.newBuilder()
+                .setSurvives(impact.survives())
+                .setQuorumSurvives(impact.quorumSurvives())
+                .setPartitionsAtRisk(impact.partitionsAtRisk())
+                .build();
     }
 
     private static QuorumMargin margin(QuorumHealth quorum) {

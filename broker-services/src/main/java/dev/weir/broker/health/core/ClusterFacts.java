@@ -77,6 +77,14 @@ public record ClusterFacts(
         return members().stream().filter(broker -> !broker.isFenced()).toList();
     }
 
+    /// Returns the ids of the [#members] that have no `broker.rack`.
+    List<Integer> withoutRack() {
+        return members().stream()
+                .filter(broker -> broker.registration().rack().isEmpty())
+                .map(BrokerState::nodeId)
+                .toList();
+    }
+
     /// Returns whether a node's report arrived.
     boolean hasResponded(int id) {
         return clusterStatus.nodes().containsKey(id);
@@ -101,7 +109,11 @@ public record ClusterFacts(
     /// Returns the ISR size that acks=all requires. It can differ between the partitions of a
     /// topic, for example while its replication factor changes.
     int minInsync(TopicImage topic, PartitionState state) {
-        int replicas = state.replicationFactor();
+        return minInsync(topic, state.replicationFactor());
+    }
+
+    /// Returns the ISR size that acks=all requires of a partition with this replication factor.
+    int minInsync(TopicImage topic, int replicas) {
         long configured =
                 configs.forTopic(ConfigKeys.MIN_INSYNC_REPLICAS, topic.topicId(), replicas)
                         .number();

@@ -10,8 +10,8 @@ import java.util.Optional;
 /// summary counts. Unknown values are empty, never zero. Immutable.
 ///
 /// @param isReady whether the next node of a rolling restart may be stopped: every node is unfenced
-///   and reachable, every voter is in contact, no partition is under-replicated, and no finding is
-///   `BROKEN`
+///   and reachable, every voter is in contact, no partition is under-replicated, no finding is
+///   `BROKEN`, and a cluster of three or more nodes has at least three voters
 /// @param title a short summary of the result
 /// @param detail what still works, or what is unknown
 /// @param findings sorted with those that need an operator first, then by severity
@@ -20,6 +20,7 @@ import java.util.Optional;
 /// @param nodeId the evaluating node
 /// @param metadataOffset the offset of the image that was evaluated
 /// @param quorum empty if no active controller responded
+/// @param faultTolerance empty if the evaluating node's metadata may be out of date
 /// @param counts empty if the evaluating node's metadata may be out of date
 /// @param lag empty if some groups or partitions were not reported and no other group lags
 public record ClusterHealth(
@@ -32,6 +33,7 @@ public record ClusterHealth(
         int nodeId,
         long metadataOffset,
         Optional<QuorumHealth> quorum,
+        Optional<FaultTolerance> faultTolerance,
         Optional<Counts> counts,
         Optional<Lag> lag) {
 

@@ -19,7 +19,12 @@ public record ClusterNotice(Code code, String title, String detail, String comma
         NODE_DECOMMISSIONING,
         DECOMMISSION_UNFINISHED,
         NODE_DECOMMISSIONED,
+        QUORUM_NOT_FAULT_TOLERANT,
+        NODES_WITHOUT_RACK,
+        TOO_FEW_RACKS,
         SINGLE_REPLICA_TOPICS,
+        TOPICS_WITHOUT_SPARE_REPLICA,
+        REPLICAS_SHARE_RACK,
         UPGRADE_NOT_FINALIZED
     }
 }

@@ -3,21 +3,15 @@ package dev.weir.broker.health.core;
 
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.explain.core.ReassignmentFindings;
-import dev.weir.broker.security.core.Visibility;
-import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.BrokerMembership;
-import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Derives the [ClusterNotice]s from the cluster metadata.
+/// Derives the [ClusterNotice]s about reassignments, decommissions and upgrades from the metadata.
 final class ClusterNotices {
-
-    private static final int RECOMMENDED_REPLICATION_FACTOR = 3;
 
     private ClusterNotices() {}
 
@@ -50,7 +44,6 @@ final class ClusterNotices {
                                 ""));
             }
         }
-        singleReplicaTopics(image, facts.visibility()).ifPresent(notices::add);
         upgrade(image).ifPresent(notices::add);
         return notices;
     }
@@ -86,45 +79,6 @@ final class ClusterNotices {
                         + command
                         + "' again.",
                 command);
-    }
-
-    /// Internal topics are left out, because the controller raises their replication factor.
-    private static Optional<ClusterNotice> singleReplicaTopics(
-            ClusterImage image, Visibility visibility) {
-        if (image.brokers().assignable().size() < RECOMMENDED_REPLICATION_FACTOR) {
-            return Optional.empty();
-        }
-        var names =
-                image.topics().all().stream()
-                        .filter(topic -> !TopicNameValidator.isInternal(topic.name()))
-                        .filter(
-                                topic ->
-                                        topic.partitions().stream()
-                                                .anyMatch(
-                                                        state -> state.finalReplicas().size() == 1))
-                        .map(TopicImage::name)
-                        .filter(visibility.topics())
-                        .sorted()
-                        .toList();
-        if (names.isEmpty()) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                new ClusterNotice(
-                        ClusterNotice.Code.SINGLE_REPLICA_TOPICS,
-                        (names.size() == 1 ? "Topic " : "Topics ")
-                                + FindingText.abbreviatedList(names)
-                                + (names.size() == 1 ? " has" : " have")
-                                + " only one replica",
-                        "Such a topic is unavailable while its node is down, and is lost if that"
-                                + " node's disk fails."
-                                + (image.featureLevel() < FeatureLevelSet.REASSIGNMENT_LEVEL
-                                        ? " Finalize the upgrade before you add replicas."
-                                        : ""),
-                        "weir topic alter "
-                                + names.getFirst()
-                                + " --replication-factor "
-                                + RECOMMENDED_REPLICATION_FACTOR));
     }
 
     private static Optional<ClusterNotice> upgrade(ClusterImage image) {

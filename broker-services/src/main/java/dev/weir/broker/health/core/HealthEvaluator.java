@@ -28,6 +28,7 @@ public final class HealthEvaluator {
             EnumSet.of(
                     HealthCode.VOTER_UNREACHABLE,
                     HealthCode.VOTER_ADDRESS_LOOPBACK,
+                    HealthCode.TOO_FEW_VOTERS,
                     HealthCode.METADATA_STALE,
                     HealthCode.NODE_DOWN,
                     HealthCode.NODE_UNREACHABLE,
@@ -56,6 +57,10 @@ public final class HealthEvaluator {
     private final UnhealthyPartitionFindings partitions;
     private final BlockedReassignmentFindings reassignments;
     private final LaggingGroups groups;
+
+    /// Empty unless the metadata is current.
+    private final Optional<LayoutAdvice> layout;
+
     private final List<ClusterFinding> findings = new ArrayList<>();
 
     private HealthEvaluator(ClusterFacts facts) {
@@ -66,6 +71,10 @@ public final class HealthEvaluator {
         partitions = UnhealthyPartitionFindings.of(facts, quorum.isPresent());
         reassignments = BlockedReassignmentFindings.of(facts.image(), facts.visibility());
         groups = LaggingGroups.of(facts);
+        layout =
+                isMetadataCurrent
+                        ? quorum.map(known -> LayoutAdvice.of(facts, known))
+                        : Optional.empty();
     }
 
     /// Returns the cluster's health according to `facts`.
@@ -93,6 +102,7 @@ public final class HealthEvaluator {
         if (quorum.isPresent() && !isMetadataCurrent) {
             findings.add(staleMetadata(quorum.get()));
         }
+        layout.ifPresent(advice -> findings.addAll(advice.findings()));
         findings.addAll(groups.findings());
         findings.sort(MOST_URGENT_FIRST);
     }
@@ -127,14 +137,23 @@ public final class HealthEvaluator {
                 title(status),
                 detail(),
                 List.copyOf(findings),
-                isMetadataCurrent
-                        ? ClusterNotices.of(facts, reassigning - reassignments.blocked())
-                        : List.of(),
+                notices(reassigning - reassignments.blocked()),
                 facts.nodeId(),
                 facts.image().offset(),
                 quorum,
+                layout.map(
+                        advice ->
+                                FaultTolerance.of(facts, quorum.orElseThrow(), advice.commands())),
                 isMetadataCurrent ? Optional.of(counts) : Optional.empty(),
                 isLagKnown() || lag.maxMs() > 0 ? Optional.of(lag) : Optional.empty());
+    }
+
+    private List<ClusterNotice> notices(int runningReassignments) {
+        if (layout.isEmpty()) {
+            return List.of();
+        }
+        var operations = ClusterNotices.of(facts, runningReassignments);
+        return Stream.concat(operations.stream(), layout.get().notices().stream()).toList();
     }
 
     private Status status() {

@@ -38,10 +38,12 @@ public record SafeToStopResult(boolean safeToStop, String reason) {
         if (facts.isFenced(nodeId)) {
             return new SafeToStopResult(true, "it is already fenced");
         }
-        return ofPartitions(nodeId, facts);
+        boolean isSoleVoter = quorum.voters().size() == 1 && quorum.isAvailableVoter(nodeId);
+        return ofPartitions(nodeId, isSoleVoter && facts.members().size() > 1, facts);
     }
 
-    private static SafeToStopResult ofPartitions(int nodeId, ClusterFacts facts) {
+    private static SafeToStopResult ofPartitions(
+            int nodeId, boolean isSoleVoter, ClusterFacts facts) {
         int soleReplicas = 0;
         int incoming = 0;
         for (var topic : facts.image().topics().all()) {
@@ -84,11 +86,14 @@ public record SafeToStopResult(boolean safeToStop, String reason) {
                 }
             }
         }
-        return new SafeToStopResult(true, caveat(soleReplicas, incoming));
+        return new SafeToStopResult(true, caveat(isSoleVoter, soleReplicas, incoming));
     }
 
-    private static String caveat(int soleReplicas, int incoming) {
+    private static String caveat(boolean isSoleVoter, int soleReplicas, int incoming) {
         var caveats = new ArrayList<String>();
+        if (isSoleVoter) {
+            caveats.add("it is the only voter, so there is no controller until it returns");
+        }
         if (soleReplicas > 0) {
             caveats.add(
                     FindingText.partitions(soleReplicas)

@@ -65,6 +65,7 @@ final class ClusterFactsBuilder {
     static final class Node {
         Endpoint clientAddress;
         Endpoint internalAddress;
+        Optional<String> rack = Optional.empty();
         boolean isRegistered = true;
         boolean isFenced;
         int maxFeatureLevel = 1;
@@ -88,6 +89,7 @@ final class ClusterFactsBuilder {
     }
 
     int evaluatingNode = 1;
+    List<Integer> voterIds = IDS;
     OptionalInt leaderId = OptionalInt.of(1);
     boolean isControllerActive = true;
     long controllerAheadBy;
@@ -117,6 +119,16 @@ final class ClusterFactsBuilder {
     /// Adds node 4, which is not a voter.
     void addObserver() {
         nodes.add(new Node(4));
+    }
+
+    /// Gives the cluster one node for each letter, which is its rack, or `-` for none.
+    void racks(String letters) {
+        nodes.clear();
+        for (int i = 0; i < letters.length(); i++) {
+            var node = new Node(i + 1);
+            node.rack = Optional.of(letters.substring(i, i + 1)).filter(rack -> !rack.equals("-"));
+            nodes.add(node);
+        }
     }
 
     void membership(int id, BrokerMembership membership) {
@@ -204,7 +216,7 @@ final class ClusterFactsBuilder {
     private NodeReport report(int id, ClusterImage image) {
         var node = node(id);
         var voters =
-                IDS.stream()
+                voterIds.stream()
                         .map(
                                 each ->
                                         new Voter(
@@ -252,7 +264,7 @@ final class ClusterFactsBuilder {
                                     id,
                                     node(id).clientAddress,
                                     node(id).internalAddress,
-                                    Optional.empty(),
+                                    node(id).rack,
                                     List.of(new UUID(2, id)),
                                     1,
                                     node(id).maxFeatureLevel)));
@@ -276,7 +288,7 @@ final class ClusterFactsBuilder {
                                 .partitionEpoch(7)
                                 .deleted(new DeletionBoundary(0, 3))
                                 .build()));
-        IDS.stream()
+        nodeIds().stream()
                 .filter(id -> !node(id).isRegistered)
                 .forEach(id -> records.add(new BrokerRemoved(id, id)));
         records.addAll(extraRecords);
