@@ -56,8 +56,16 @@ updateStrategy: RollingUpdate
 
 # Whether each pod needs its own Kubernetes node. Set it to false only for trials.
 requireSeparateHosts: true
+zones:
+  # Spreads the pods over the zones: "preferred", "required" or "none". With "required", a pod waits rather than
+  # unbalance the zones, and every Kubernetes node needs the label topology.kubernetes.io/zone.
+  spread: preferred
+  # The pod label that sets broker.rack, or "" for none. Kubernetes 1.35 and newer copy this one from the pod's node. A
+  # pod without the label has no rack.
+  rackLabel: topology.kubernetes.io/zone
 nodeSelector: {}
 tolerations: []
+# If set, replaces the constraint of zones.spread.
 topologySpreadConstraints: []
 priorityClassName: ""
 podAnnotations: {}

@@ -8,6 +8,11 @@
 {{- end }}
 {{- end }}
 {{- $scheme := regexMatch "true|metrics" (get $config "insecure.listeners") | ternary "HTTP" "HTTPS" }}
+{{- $zones := .Values.zones | default dict }}
+{{- $hasRack := or (hasKey $config "broker.rack") (hasKey (.Values.secretConfig | default dict) "broker.rack") }}
+{{- range .Values.env }}
+{{- $hasRack = or $hasRack (eq .name "WEIR_BROKER_RACK") }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -36,7 +41,16 @@ spec:
       priorityClassName: {{ .Values.priorityClassName | quote }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
+      {{- if or .Values.topologySpreadConstraints (eq ($zones.spread | default "none") "none") }}
       topologySpreadConstraints: {{ toJson .Values.topologySpreadConstraints }}
+      {{- else }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: {{ eq $zones.spread "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
+          labelSelector:
+            matchLabels: {{- include "weir.selectorLabels" . | nindent 14 }}
+      {{- end }}
       {{- if .Values.requireSeparateHosts }}
       affinity:
         podAntiAffinity:
@@ -55,6 +69,13 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            {{- if and $zones.rackLabel (not $hasRack) }}
+            # Empty if the pod lacks the label, which a node treats as unset.
+            - name: WEIR_BROKER_RACK
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['{{ $zones.rackLabel }}']
+            {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

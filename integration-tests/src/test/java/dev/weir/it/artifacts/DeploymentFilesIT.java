@@ -66,6 +66,18 @@ class DeploymentFilesIT {
     }
 
     @Test
+    void chartSpreadsThePodsOverZonesAndTakesTheRackFromTheZoneWithoutRbac() {
+        var zoneLabel = "metadata.labels['topology.kubernetes.io/zone']";
+
+        assertThat(render("{}"))
+                .contains(zoneLabel, "whenUnsatisfiable: ScheduleAnyway")
+                .doesNotContain("rbac.authorization.k8s.io");
+        assertThat(render("{\"zones\": {\"spread\": \"required\"}}")).contains("DoNotSchedule");
+        assertThat(render("{\"config\": {\"broker.rack\": \"a\"}}")).doesNotContain(zoneLabel);
+        assertThat(render("{\"zones\": null}")).doesNotContain("topology.kubernetes.io/zone");
+    }
+
+    @Test
     void networkPolicyAdmitsClientsToTheConsole() {
         assertThat(render("{\"config\": {\"console.address\": \"0.0.0.0:8443\"}}"))
                 .contains("{port: 8443}");
