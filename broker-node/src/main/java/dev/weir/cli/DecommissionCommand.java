@@ -35,6 +35,7 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  weir cluster decommission 4 --dry-run",
             "  weir cluster decommission 4 && ssh node-4 systemctl disable --now weir",
+            "  weir cluster decommission 3 --shrink-internal-topics",
             "  weir cluster decommission 4 --cancel"
         })
 final class DecommissionCommand extends ClientCommand {
@@ -49,6 +50,14 @@ final class DecommissionCommand extends ClientCommand {
                     "Make the node a normal node again. Replicas that have already moved stay on"
                             + " their new nodes.")
     private boolean isCancel;
+
+    @Option(
+            names = "--shrink-internal-topics",
+            description =
+                    "Confirm that the topics with the group offsets and the transactions lose a"
+                        + " replica if no remaining node can take it. A cluster of fewer than three"
+                        + " nodes does not survive the loss of a node.")
+    private boolean mayShrink;
 
     @Option(names = "--dry-run", description = "Show the plan, and change nothing.")
     private boolean isDryRun;
@@ -80,7 +89,7 @@ final class DecommissionCommand extends ClientCommand {
             return;
         }
         admin.discoverCluster();
-        latest = admin.reassignments().decommission(nodeId, isDryRun);
+        latest = admin.reassignments().decommission(nodeId, isDryRun, mayShrink);
         var plan = latest.getPlan();
         var voters = latest.getTargetVotersList();
         ReassignmentPlanPrinter.print(plan, this);
@@ -116,7 +125,7 @@ final class DecommissionCommand extends ClientCommand {
     }
 
     private ProgressPoller.Poll advance(Admin admin, ProgressPoller poller) {
-        var current = admin.reassignments().resumeDecommission(nodeId);
+        var current = admin.reassignments().resumeDecommission(nodeId, mayShrink);
         if (!poller.isCurrent(current.getMetadataOffset())) {
             return ProgressPoller.stale();
         }

@@ -125,10 +125,21 @@ public final class ReassignmentAdmin {
     /// @throws ClientException.Rejected with `UNKNOWN_BROKER`, `INSUFFICIENT_DISK_SPACE`, or
     ///   `INVALID_REPLICATION_FACTOR` if too few nodes would remain
     public DecommissionNodeResponse decommission(int nodeId, boolean validateOnly) {
+        return decommission(nodeId, validateOnly, false);
+    }
+
+    /// Starts or advances the decommission of a node, which may leave fewer than three nodes.
+    ///
+    /// @param validateOnly whether to return the plan without starting it
+    /// @param shrinkInternalTopics whether the internal topics lose a replica if no remaining node
+    ///   can take it. Needs feature level 7.
+    public DecommissionNodeResponse decommission(
+            int nodeId, boolean validateOnly, boolean shrinkInternalTopics) {
         var request =
                 DecommissionNodeRequest.newBuilder()
                         .setNodeId(nodeId)
                         .setValidateOnly(validateOnly)
+                        .setShrinkInternalTopics(shrinkInternalTopics)
                         .build();
         return repeatable(stub -> stub.decommissionNode(request));
     }
@@ -136,8 +147,19 @@ public final class ReassignmentAdmin {
     /// Like [#decommission], but never starts one. The stage is `DECOMMISSION_STAGE_NOT_STARTED` if
     /// the decommission was cancelled meanwhile.
     public DecommissionNodeResponse resumeDecommission(int nodeId) {
+        return resumeDecommission(nodeId, false);
+    }
+
+    /// Advances a decommission that may leave fewer than three nodes, but never starts one.
+    ///
+    /// @param shrinkInternalTopics the value with which the decommission was started
+    public DecommissionNodeResponse resumeDecommission(int nodeId, boolean shrinkInternalTopics) {
         var request =
-                DecommissionNodeRequest.newBuilder().setNodeId(nodeId).setResumeOnly(true).build();
+                DecommissionNodeRequest.newBuilder()
+                        .setNodeId(nodeId)
+                        .setResumeOnly(true)
+                        .setShrinkInternalTopics(shrinkInternalTopics)
+                        .build();
         return repeatable(stub -> stub.decommissionNode(request));
     }
 

@@ -4,6 +4,7 @@ package dev.weir.broker.reassignment;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import dev.weir.broker.admin.VoterChangeService;
+import dev.weir.broker.admin.core.VoterSelection;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
@@ -24,6 +25,7 @@ import dev.weir.metadata.record.BrokerMembershipChanged;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -37,6 +39,7 @@ final class DecommissionOperation {
 
     private final int nodeId;
     private final boolean validateOnly;
+    private final boolean mayShrink;
     private final RequestContext caller;
     private final ReassignmentCommands commands;
     private final ClusterUsageCollector collector;
@@ -46,12 +49,14 @@ final class DecommissionOperation {
     DecommissionOperation(
             int nodeId,
             boolean validateOnly,
+            boolean mayShrink,
             RequestContext caller,
             ReassignmentCommands commands,
             ClusterUsageCollector collector,
             VoterChangeService voters) {
         this.nodeId = nodeId;
         this.validateOnly = validateOnly;
+        this.mayShrink = mayShrink;
         this.caller = caller;
         this.commands = commands;
         this.collector = collector;
@@ -62,7 +67,7 @@ final class DecommissionOperation {
     /// @param image includes every change that was committed before the call
     CompletionStage<DecommissionStatus> advance(ClusterImage image) {
         if (!image.brokers().membership(nodeId).isLeaving()) {
-            return commands.changeMembership(nodeId, MembershipChange.START_DECOMMISSION, true)
+            return commands.changeMembership(nodeId, firstStep(), true)
                     .thenCompose(
                             _ ->
                                     collector.collectAll(
@@ -73,6 +78,16 @@ final class DecommissionOperation {
         return hasReplicas(image)
                 ? collector.collectAll(image, commands.visibility()).thenCompose(this::resume)
                 : leaveQuorum(PlacementPlan.EMPTY);
+    }
+
+    private MembershipChange firstStep() {
+        return mayShrink ? MembershipChange.START_SHRINK : MembershipChange.START_DECOMMISSION;
+    }
+
+    private PlacementPlan plan(ClusterUsage usage) {
+        return mayShrink
+                ? ReassignmentPlanner.decommissionAndShrink(usage, nodeId)
+                : ReassignmentPlanner.decommission(usage, nodeId);
     }
 
     /// The first plan is made before the node is marked, so that a rejection changes nothing.
@@ -88,22 +103,32 @@ final class DecommissionOperation {
     }
 
     private CompletionStage<DecommissionStatus> start(ClusterUsage usage) {
-        var plan =
-                ReassignmentPlanner.decommission(usage, nodeId)
-                        .withWarnings(voterWarnings(usage.image()));
+        var plan = plan(usage).withWarnings(voterWarnings(usage.image()));
         TargetValidator.requireSpace(plan);
-        // The controller exempts these moves from the owners' shares only once the node is marked.
-        var validated = commands.withoutAuthor().store(plan.targets(), true);
+        // Only once the node is marked does the controller allow internal topics to lose replicas,
+        // and exempt the moves from the owners' shares.
+        var moves = new TreeMap<>(plan.targets());
+        moves.entrySet()
+                .removeIf(
+                        move ->
+                                move.getValue().size()
+                                        < usage.image()
+                                                .topics()
+                                                .partition(move.getKey())
+                                                .orElseThrow()
+                                                .finalReplicas()
+                                                .size());
+        var validated = commands.withoutAuthor().store(moves, true);
         if (validateOnly) {
             return validated.thenApply(_ -> status(Stage.NOT_STARTED, usage, plan));
         }
         return validated
-                .thenCompose(_ -> changeMembership(MembershipChange.START_DECOMMISSION))
+                .thenCompose(_ -> changeMembership(firstStep()))
                 .thenCompose(_ -> reassign(usage, plan));
     }
 
     private CompletionStage<DecommissionStatus> resume(ClusterUsage usage) {
-        var plan = ReassignmentPlanner.decommission(usage, nodeId);
+        var plan = plan(usage);
         return validateOnly
                 ? completedStage(status(Stage.REASSIGNING, usage, plan))
                 : reassign(usage, plan);
@@ -220,6 +245,7 @@ final class DecommissionOperation {
         }
         var target = targetVoters(image, current);
         var warnings = new ArrayList<>(VoterSuccession.warnings(current, target));
+        VoterSelection.rackWarning(image.brokers(), target).ifPresent(warnings::add);
         VoterSuccession.findObstacle(image.brokers(), current, target)
                 .ifPresent(obstacle -> warnings.add("the decommission will wait for " + obstacle));
         return warnings;

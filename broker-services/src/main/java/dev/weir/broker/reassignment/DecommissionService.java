@@ -5,6 +5,7 @@ import dev.weir.broker.admin.CommandSubmitter;
 import dev.weir.broker.admin.VoterChangeService;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ControllerErrors;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.reassignment.ReassignmentService.Cancelled;
 import dev.weir.broker.reassignment.core.DecommissionStatus;
@@ -12,7 +13,9 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
+import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -57,9 +60,25 @@ public final class DecommissionService {
     ///
     /// @param validateOnly whether to return the plan and the current stage without a change
     /// @param resumeOnly whether to leave a node unchanged that is not being decommissioned
+    /// @param mayShrink whether internal topics lose the replicas that no other node can take
     public CompletionStage<DecommissionStatus> advance(
-            int nodeId, boolean validateOnly, boolean resumeOnly, RequestContext caller) {
+            int nodeId,
+            boolean validateOnly,
+            boolean resumeOnly,
+            boolean mayShrink,
+            RequestContext caller) {
         var commands = authorize(nodeId, caller);
+        if (mayShrink) {
+            // Checked here, because an older controller cannot decode the command.
+            FeatureGate.require(
+                            metadata.image(),
+                            FeatureLevelSet.RECOVERY_LEVEL,
+                            "shrinking the internal topics")
+                    .ifPresent(
+                            rejection -> {
+                                throw new ApiException(ControllerErrors.of(rejection));
+                            });
+        }
         return commands.latestImage()
                 .thenCompose(
                         image -> {
@@ -67,7 +86,8 @@ public final class DecommissionService {
                             boolean isPreview = validateOnly || (resumeOnly && !isLeaving);
                             var operation =
                                     new DecommissionOperation(
-                                            nodeId, isPreview, caller, commands, collector, voters);
+                                            nodeId, isPreview, mayShrink, caller, commands,
+                                            collector, voters);
                             return operation.advance(image);
                         });
     }

@@ -155,6 +155,7 @@ public final class ReassignmentGrpcHandler
                                 request.getNodeId(),
                                 request.getValidateOnly(),
                                 request.getResumeOnly(),
+                                request.getShrinkInternalTopics(),
                                 caller),
                 ReassignmentMessages::decommission);
     }

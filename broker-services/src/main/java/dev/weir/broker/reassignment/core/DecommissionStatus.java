@@ -152,7 +152,8 @@ public record DecommissionStatus(
             return Optional.of(
                     "a node that can take a replica of "
                             + ReassignmentText.partitions(usage, unplaced)
-                            + "; add a node, or lower the replication factor");
+                            + "; add a node, or lower the replication factor (of internal topics"
+                            + " with --shrink-internal-topics)");
         }
         return progress.partitions().stream()
                 .filter(entry -> entry.state() == ReassignmentReport.State.BLOCKED)

@@ -2,6 +2,7 @@
 package dev.weir.broker.reassignment.core;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.controller.core.ReassignmentValidator;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.record.PartitionState;
@@ -87,6 +88,16 @@ public final class ReassignmentPlanner {
     ///
     /// @param usage the cluster, in which the node must be leaving
     public static PlacementPlan decommission(ClusterUsage usage, int nodeId) {
+        return vacate(usage, nodeId, false);
+    }
+
+    /// Like [#decommission], but removes the node's replica of an internal topic if no other node
+    /// can take it. The last replica of a partition is never removed.
+    public static PlacementPlan decommissionAndShrink(ClusterUsage usage, int nodeId) {
+        return vacate(usage, nodeId, true);
+    }
+
+    private static PlacementPlan vacate(ClusterUsage usage, int nodeId, boolean mayShrink) {
         var layout = new ReplicaLayout(usage);
         var leaving = layout.node(nodeId);
         for (var partition :
@@ -99,12 +110,23 @@ public final class ReassignmentPlanner {
                     replaceIfPossible(layout, partition, replica);
                 }
             }
+            if (mayShrink
+                    && partition.isOn(leaving)
+                    && partition.replicas().size() > 1
+                    && isInternal(usage, partition)) {
+                partition.remove(leaving);
+            }
             if (!partition.isOn(preferred)) {
                 chooseLeader(partition);
             }
         }
         layout.reviseChanges();
         return PlanEvaluator.evaluate(usage, validChanges(usage, layout));
+    }
+
+    private static boolean isInternal(ClusterUsage usage, LayoutPartition partition) {
+        var topic = usage.image().topics().topic(partition.id().topicId()).orElseThrow();
+        return TopicNameValidator.isInternal(topic.name());
     }
 
     /// A node that is merely down is replaced only by one that can receive the replica now.

@@ -23,6 +23,8 @@ import java.util.stream.Collectors;
 
 /// Tests the plans for explicit targets, replication factor changes, balances and decommissions.
 class ReassignmentPlannerTest {
+    private static final String OFFSETS = "__consumer_offsets";
+
     private static final String SIX_PARTITIONS = "123 231 312 123 231 312";
 
     private static PlacementPlan reassign(ClusterModel cluster, String... targets) {
@@ -274,6 +276,40 @@ class ReassignmentPlannerTest {
         assertThat(balance(cluster).nodes())
                 .extracting(NodeChange::replicasAfter)
                 .containsExactly(2, 2, 4, 4);
+    }
+
+    @Test
+    void balanceRepairsATopicThatWasCreatedWhileARackWasDown() {
+        var cluster = racks("aabbcc").topic("t", GB, "345 456 563 634 354 546");
+
+        assertThat(result(cluster, balance(cluster)).split(" ", -1))
+                .hasSize(6)
+                .allSatisfy(
+                        replicas ->
+                                assertThat(nodes(replicas))
+                                        .map(node -> (node - 1) / 2)
+                                        .containsExactlyInAnyOrder(0, 1, 2));
+    }
+
+    @Test
+    void onlyAConfirmedShrinkRemovesReplicasAndOnlyOfInternalTopics() {
+        var cluster = ClusterModel.ofNodes(3).topic("t", GB, "123").topic(OFFSETS, MB, "123 312");
+        assertThat(decommission(cluster, 3).targets()).isEmpty();
+
+        var plan = ReassignmentPlanner.decommissionAndShrink(cluster.usage(), 3);
+
+        assertThat(plan.targets())
+                .containsOnlyKeys(cluster.id(OFFSETS, 0), cluster.id(OFFSETS, 1))
+                .allSatisfy((_, target) -> assertThat(target).containsExactlyInAnyOrder(1, 2));
+        assertThat(plan.warnings()).singleElement().asString().contains("min.insync.replicas");
+    }
+
+    @Test
+    void confirmedShrinkKeepsTheReplicationFactorIfAnotherNodeExists() {
+        var cluster = ClusterModel.ofNodes(4).topic(OFFSETS, MB, "123").down(4, 60_000).leaving(3);
+
+        assertThat(ReassignmentPlanner.decommissionAndShrink(cluster.usage(), 3).targets().values())
+                .containsExactly(List.of(1, 2, 4));
     }
 
     @Test

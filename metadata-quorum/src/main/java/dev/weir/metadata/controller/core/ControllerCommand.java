@@ -479,6 +479,11 @@ public sealed interface ControllerCommand {
         /// would remain. The caller must reassign the broker's replicas.
         START_DECOMMISSION,
 
+        /// Like `START_DECOMMISSION`, but internal topics may have more replicas than brokers would
+        /// remain. The caller must remove those replicas, and may send this step only at
+        /// [dev.weir.metadata.record.FeatureLevelSet#RECOVERY_LEVEL] or above.
+        START_SHRINK,
+
         /// Makes a broker that is leaving, but still registered, active again.
         CANCEL_DECOMMISSION,
 

@@ -6,12 +6,14 @@ import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.ChangeMembership;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.BrokerMembershipChanged;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -47,7 +49,7 @@ final class MembershipDecider {
                     current == BrokerMembership.JOINING
                             ? change(command, BrokerMembership.ACTIVE, image)
                             : UNCHANGED;
-            case START_DECOMMISSION ->
+            case START_DECOMMISSION, START_SHRINK ->
                     current.isLeaving() ? UNCHANGED : startDecommission(command, image);
             case CANCEL_DECOMMISSION ->
                     current.isLeaving()
@@ -74,19 +76,43 @@ final class MembershipDecider {
                             + nodeId
                             + ", because no other node would remain; add a node first");
         }
-        for (var topic : image.topics().all()) {
-            for (var state : topic.partitions()) {
-                int needed = state.finalReplicas().size();
-                // InternalTopicReplication lowers the audit topic's replication factor.
-                if (needed > remaining && !topic.name().equals(TopicNameValidator.AUDIT_TOPIC)) {
-                    return ControllerDecision.reject(
-                            Code.INVALID_REPLICATION_FACTOR,
-                            "cannot decommission node %d: the %d replicas of topic '%s' need %d nodes, but %d would remain; add a node first"
-                                    .formatted(nodeId, needed, topic.name(), needed, remaining));
-                }
-            }
+        var tooWide =
+                image.topics().all().stream()
+                        .filter(topic -> maxReplicas(topic) > remaining)
+                        .filter(topic -> !mayLoseReplicas(topic, command))
+                        // The other topics must be changed first, so that a confirmation succeeds.
+                        .min(
+                                Comparator.comparing(
+                                        topic -> TopicNameValidator.isInternal(topic.name())));
+        if (tooWide.isEmpty()) {
+            return change(command, BrokerMembership.DECOMMISSIONING, image);
         }
-        return change(command, BrokerMembership.DECOMMISSIONING, image);
+        var name = tooWide.get().name();
+        int needed = maxReplicas(tooWide.get());
+        var remedy =
+                TopicNameValidator.isInternal(name)
+                        ? "confirm fewer replicas for the internal topics with 'weir cluster decommission %d --shrink-internal-topics'"
+                                .formatted(nodeId)
+                        : "run 'weir topic alter %s --replication-factor %d'"
+                                .formatted(name, remaining);
+        return ControllerDecision.reject(
+                Code.INVALID_REPLICATION_FACTOR,
+                "cannot decommission node %d: the %d replicas of topic '%s' need %d nodes, but %d would remain; add a node first, or %s"
+                        .formatted(nodeId, needed, name, needed, remaining, remedy));
+    }
+
+    private static int maxReplicas(TopicImage topic) {
+        return topic.partitions().stream()
+                .mapToInt(state -> state.finalReplicas().size())
+                .max()
+                .orElse(0);
+    }
+
+    private static boolean mayLoseReplicas(TopicImage topic, ChangeMembership command) {
+        // InternalTopicReplication lowers the audit topic's replication factor.
+        return topic.name().equals(TopicNameValidator.AUDIT_TOPIC)
+                || (TopicNameValidator.isInternal(topic.name())
+                        && command.change() == ControllerCommand.MembershipChange.START_SHRINK);
     }
 
     private static ControllerDecision finishDecommission(

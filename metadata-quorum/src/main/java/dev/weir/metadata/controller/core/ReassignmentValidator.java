@@ -141,7 +141,8 @@ public final class ReassignmentValidator {
                                 + minimum
                                 + " replicas in this cluster; reassign it to at least "
                                 + minimum
-                                + " nodes")
+                                + " nodes, or shrink the cluster with 'weir cluster decommission ID"
+                                + " --shrink-internal-topics'")
                 : Optional.empty();
     }
 

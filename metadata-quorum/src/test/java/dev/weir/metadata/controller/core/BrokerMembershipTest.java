@@ -52,7 +52,30 @@ class BrokerMembershipTest {
                         new CommandRejection(
                                 Code.INVALID_REPLICATION_FACTOR,
                                 "cannot decommission node 3: the 3 replicas of topic 'orders' need"
-                                        + " 3 nodes, but 2 would remain; add a node first"));
+                                        + " 3 nodes, but 2 would remain; add a node first, or run"
+                                        + " 'weir topic alter orders --replication-factor 2'"));
+    }
+
+    @Test
+    void onlyAConfirmedShrinkMayLeaveTooFewNodesAndOnlyForInternalTopics() {
+        var log = ControllerHarness.withBrokers(3);
+        run(
+                log,
+                new ControllerCommand.CreateTopic(
+                        new UUID(7, 7),
+                        OFFSETS,
+                        OptionalInt.of(1),
+                        OptionalInt.of(3),
+                        new TreeMap<>(),
+                        false,
+                        true));
+        run(log, createTopic("orders", 1, 2));
+
+        assertThat(change(log, 3, MembershipChange.START_DECOMMISSION).orElseThrow().message())
+                .endsWith("'weir cluster decommission 3 --shrink-internal-topics'");
+        assertThat(change(log, 3, MembershipChange.START_SHRINK)).isEmpty();
+        assertThat(change(log, 2, MembershipChange.START_SHRINK).orElseThrow().message())
+                .endsWith("'weir topic alter orders --replication-factor 1'");
     }
 
     @Test
