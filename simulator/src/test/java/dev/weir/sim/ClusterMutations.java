@@ -13,6 +13,21 @@ final class ClusterMutations {
     /// The mutations that are detected within a few seeds. They run in every build.
     static final List<Mutation> QUICK =
             List.of(
+                    inController(
+                                    "a replica with a torn tail leads without a comparison",
+                                    "A1 B1 H",
+                                    "LogComparison",
+                                    "Math.min(2, memberCount)",
+                                    "1")
+                            .withLikelySeed(6),
+                    inController(
+                                    "the shorter of two logs is elected",
+                                    "A1 B1 H Q",
+                                    "LogComparison",
+                                    "BY_LENGTH.compare(end, longestEnd) > 0",
+                                    "longestEnd == UNKNOWN_END || BY_LENGTH.compare(end,"
+                                            + " longestEnd) < 0")
+                            .withLikelySeed(1),
                     inReplica(
                             "commits unflushed records with durability fsync",
                             "A1 Q I",
@@ -312,18 +327,6 @@ final class ClusterMutations {
                             "RegisterBrokerDecider",
                             "possiblyIncomplete.contains(directory)",
                             "directory.version() > 99"),
-                    inController(
-                            "a replica with a torn tail leads without a comparison",
-                            "A1 B1 H",
-                            "LogComparison",
-                            "Math.min(2, memberCount)",
-                            "1"),
-                    inController(
-                            "the shorter of two logs is elected",
-                            "A1 B1 H Q",
-                            "LogComparison",
-                            "BY_LENGTH.compare(end, longestEnd) > 0",
-                            "longestEnd == UNKNOWN_END || BY_LENGTH.compare(end, longestEnd) < 0"),
                     inController(
                             "a replica that lost its page cache keeps its membership",
                             "Q",
