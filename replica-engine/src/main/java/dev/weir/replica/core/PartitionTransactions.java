@@ -2,7 +2,9 @@
 package dev.weir.replica.core;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 
@@ -31,6 +33,10 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     private final SequencedMap<AcknowledgementKey, PendingAcknowledgement> acknowledgements =
             new LinkedHashMap<>();
 
+    /// The first offsets of the open transactions that began before an unclean election, by
+    /// producer id.
+    private final Map<Long, Long> openBeforeUncleanElection = new HashMap<>();
+
     private boolean isRecovering;
 
     /// The end of the markers of the transactions that were found in the log.
@@ -52,8 +58,13 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
         acknowledgements.clear();
         recoveryEndOffset = Math.min(recoveryEndOffset, context.ends().appended());
         var open = new ArrayList<ProducerIdentity>();
+        openBeforeUncleanElection.clear();
+        int uncleanEpoch = context.committed().uncleanEpoch();
         for (var each : context.log().openTransactions()) {
             open.add(new ProducerIdentity(each.producerId(), each.epoch()));
+            if (context.log().epochs().epochAt(each.firstOffset()).orElse(0) < uncleanEpoch) {
+                openBeforeUncleanElection.put(each.producerId(), each.firstOffset());
+            }
         }
         participant.recover(open, context.nowMs());
         isRecovering = participant.isRecovering();
@@ -143,6 +154,12 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
 
     @Override
     public void end(ProducerIdentity next, boolean isCommitted) {
+        var firstOffset = openBeforeUncleanElection.remove(next.producerId());
+        if (firstOffset != null && !isCommitted) {
+            context.emit(
+                    new ReplicaEffect.ReportAbortAfterUncleanElection(
+                            next.producerId(), firstOffset));
+        }
         long offset = context.ends().assign(1);
         if (isRecovering) {
             recoveryEndOffset = offset + 1;

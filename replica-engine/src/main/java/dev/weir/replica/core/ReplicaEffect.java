@@ -92,6 +92,13 @@ public sealed interface ReplicaEffect {
     /// @param logEnd the start of the lost records, inclusive
     record ReportCommittedTruncation(long highWatermark, long logEnd) implements ReplicaEffect {}
 
+    /// Reports to operators that the leader aborts a transaction that began before an unclean
+    /// election. The transaction may have been committed, with a marker that the election lost.
+    ///
+    /// @param firstOffset the offset of the transaction's first record in this partition
+    record ReportAbortAfterUncleanElection(long producerId, long firstOffset)
+            implements ReplicaEffect {}
+
     /// Reports to the controller and to operators that the leader lacks committed records although
     /// there was no unclean election. This replica keeps the records. Emitted repeatedly while the
     /// condition lasts.

@@ -380,6 +380,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 }
                 case ReplicaEffect.ReportCommittedTruncation report ->
                         reportCommittedTruncation(report);
+                case ReplicaEffect.ReportAbortAfterUncleanElection report -> reportAbort(report);
                 case ReplicaEffect.ReportIncompleteLeader report -> reportIncompleteLeader(report);
                 case ReplicaEffect.AdvanceLogStart(long offset) -> log.advanceLogStart(offset);
             }
@@ -456,6 +457,17 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                         report.logEnd(),
                         report.highWatermark());
         context.onCommittedTruncation().run();
+    }
+
+    private void reportAbort(ReplicaEffect.ReportAbortAfterUncleanElection report) {
+        LOG.atWarn()
+                .addKeyValue("partition", log.partition())
+                .addKeyValue("producer_id", report.producerId())
+                .log(
+                        "Aborting an open transaction after an unclean leader election; if it had"
+                            + " been committed, its records from offset {} are now readable only"
+                            + " with read_uncommitted",
+                        report.firstOffset());
     }
 
     private void releasePush() {

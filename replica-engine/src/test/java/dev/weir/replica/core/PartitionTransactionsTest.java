@@ -222,4 +222,29 @@ class PartitionTransactionsTest {
 
         assertThat(sent()).hasSize(10_000);
     }
+
+    @Test
+    void reportsTheAbortOfATransactionThatBeganBeforeAnUncleanElection() {
+        assertThat(abortRecoveredTransaction(1))
+                .containsExactly(
+                        new ReplicaEffect.ReportAbortAfterUncleanElection(
+                                TransactionalProducerIds.of(0, 0), 0));
+    }
+
+    @Test
+    void doesNotReportAnAbortAfterACleanElection() {
+        assertThat(abortRecoveredTransaction(0)).isEmpty();
+    }
+
+    private List<ReplicaEffect.ReportAbortAfterUncleanElection> abortRecoveredTransaction(
+            int uncleanEpoch) {
+        replica.log.openTransactions =
+                List.of(new OpenTransaction(TransactionalProducerIds.of(0, 0), (short) 3, 0));
+        replica.image(
+                AssignmentBuilder.from(ReplicaHarness.alone(1)).uncleanEpoch(uncleanEpoch).build(),
+                PartitionConfig.DEFAULT);
+        respond(new TransactionMessage.Denial(TransactionRejection.EPOCH_ENDED, false));
+        assertThat(replica.take(ReplicaEffect.AppendMarker.class)).hasSize(1);
+        return replica.take(ReplicaEffect.ReportAbortAfterUncleanElection.class);
+    }
 }

@@ -361,6 +361,7 @@ final class ReplicaGroupSimulation {
                                 "there are no transactions: " + effect);
                 case ReplicaEffect.AdvancePushWindow _,
                         ReplicaEffect.ReportCommittedTruncation _,
+                        ReplicaEffect.ReportAbortAfterUncleanElection _,
                         ReplicaEffect.ReleasePushed _,
                         ReplicaEffect.CompleteFetch _ -> {}
             }

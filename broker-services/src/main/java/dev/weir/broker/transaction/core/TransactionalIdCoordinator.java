@@ -59,6 +59,9 @@ final class TransactionalIdCoordinator {
     /// The connection on which a legacy client last made a request to this coordinator.
     private long connection = NO_CONNECTION;
 
+    /// A legacy identity whose transactions were all opened by this coordinator, and none aborted.
+    private Optional<ProducerIdentity> neverAborted = Optional.empty();
+
     private long resendAtMs = NEVER;
     private long timeoutAtMs = NEVER;
     private long idleWriteAtMs = NEVER;
@@ -233,6 +236,9 @@ final class TransactionalIdCoordinator {
         }
         connection = add.connection();
         added.forEach(partition -> participants.register(partition, ParticipantRegistration.NONE));
+        if (state.phase() == Phase.UNUSED) {
+            neverAborted = Optional.of(state.identity());
+        }
         if (state.phase() != Phase.LEGACY_OPEN) {
             // The last end may have this identity, and must not be mistaken for the new
             // transaction's.
@@ -358,7 +364,8 @@ final class TransactionalIdCoordinator {
     }
 
     /// Returns the outcome of the transaction that is open at a participant. If the participant has
-    /// no outcome to acknowledge, none of its writes was ever acknowledged to the producer.
+    /// no outcome to acknowledge, either none of its writes was ever acknowledged to the producer,
+    /// or it has lost the marker in an unclean election.
     private boolean isCommitted(TransactionMessage.Query query) {
         var unacknowledged = participants.unacknowledgedBy(query.participant(), state);
         return state.outcomes().stream()
@@ -366,7 +373,24 @@ final class TransactionalIdCoordinator {
                 .filter(run -> !run.keepsEpoch() || unacknowledged.contains(run))
                 .findFirst()
                 .map(OutcomeRun::isCommitted)
-                .orElse(false);
+                .orElseGet(
+                        () ->
+                                isKnownCommit(
+                                        new ProducerIdentity(query.producerId(), query.epoch())));
+    }
+
+    /// Returns whether everything that `identity` has written is known to be committed, although
+    /// the outcomes are no longer stored. A legacy identity has many transactions, and a
+    /// participant cannot tell which of them lost its marker, so the last end alone proves nothing
+    /// about it.
+    private boolean isKnownCommit(ProducerIdentity identity) {
+        var last = state.lastEnd().orElse(null);
+        if (last != null && last.identity().equals(identity) && !last.next().equals(identity)) {
+            return last.isCommitted();
+        }
+        boolean isUndecided =
+                state.phase() == Phase.LEGACY_OPEN && identity.equals(state.identity());
+        return !isUndecided && neverAborted.equals(Optional.of(identity));
     }
 
     private void grant(TransactionMessage.Query query) {
@@ -542,6 +566,9 @@ final class TransactionalIdCoordinator {
     /// [#saveDecision].
     private TransactionState decide(
             boolean isCommitted, ProducerIdentity next, DecisionCause cause) {
+        if (!isCommitted && state.phase() == Phase.LEGACY_OPEN) {
+            neverAborted = Optional.empty();
+        }
         context.emit(
                 new TransactionEffect.Decided(
                         state.transactionalId(), state.identity(), isCommitted, cause));

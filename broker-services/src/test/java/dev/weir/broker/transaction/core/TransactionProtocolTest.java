@@ -437,4 +437,65 @@ class TransactionProtocolTest {
         assertThat(cluster.endLegacy(identity, 1, false))
                 .isEqualTo(new TransactionResult.Ended(false, identity));
     }
+
+    /// Elects a leader whose log ends after the first entry, a write of `identity`.
+    private void electLeaderThatLacksTheMarker(ProducerIdentity identity) {
+        first.entries.subList(1, first.entries.size()).clear();
+        first.open.put(identity.producerId(), identity);
+        first.elect();
+        cluster.deliverAll();
+    }
+
+    @Test
+    void lostMarkerOfTheLastCommitIsWrittenAgain() {
+        var identity = cluster.init();
+        first.produce(identity, "a");
+        cluster.end(identity, true);
+        cluster.advance(31_000);
+        cluster.failOver();
+
+        electLeaderThatLacksTheMarker(identity);
+
+        assertThat(first.entries).containsExactly("a", "commit");
+    }
+
+    @Test
+    void lostAbortMarkerDoesNotBecomeTheCommitOfALaterTransaction() {
+        var identity = cluster.init();
+        first.produce(identity, "a");
+        var next = cluster.end(identity, false);
+        first.produce(next, "b");
+        cluster.end(next, true);
+
+        electLeaderThatLacksTheMarker(identity);
+
+        assertThat(first.entries).containsExactly("a", "abort");
+    }
+
+    @Test
+    void lostMarkerOfALegacyClientThatOnlyCommittedIsWrittenAgain() {
+        var identity = cluster.init();
+        cluster.add(identity, 1, first);
+        first.produce(identity, "a");
+        cluster.endLegacy(identity, 1, true);
+
+        electLeaderThatLacksTheMarker(identity);
+
+        assertThat(first.entries).containsExactly("a", "commit");
+    }
+
+    @Test
+    void lostAbortMarkerOfALegacyClientDoesNotBecomeItsLaterCommit() {
+        var identity = cluster.init();
+        cluster.add(identity, 1, first);
+        first.produce(identity, "a");
+        cluster.endLegacy(identity, 1, false);
+        cluster.add(identity, 1, first);
+        first.produce(identity, "b");
+        cluster.endLegacy(identity, 1, true);
+
+        electLeaderThatLacksTheMarker(identity);
+
+        assertThat(first.entries).containsExactly("a", "abort");
+    }
 }
