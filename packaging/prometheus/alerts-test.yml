@@ -103,6 +103,20 @@ tests:
             exp_annotations:
               runbook: docs/guides/runbook.md#weircommittedrecordstruncated
               summary: 'node-1 truncated committed records'
+  - name: WeirPossibleDataLoss
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="POSSIBLE_DATA_LOSS",severity="degraded",node=""}', values: '_ 1x80'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirPossibleDataLoss, exp_alerts: []}
+      - {eval_time: 13m, alertname: WeirClusterDegraded, exp_alerts: []}
+      - eval_time: 3m
+        alertname: WeirPossibleDataLoss
+        exp_alerts:
+          - exp_labels: {severity: critical, job: weir, code: POSSIBLE_DATA_LOSS}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirpossibledataloss
+              summary: 'weir may have lost acknowledged records: POSSIBLE_DATA_LOSS'
   - name: WeirDiskFailed
     interval: 1m
     input_series:

@@ -65,6 +65,12 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} truncated committed records'
           runbook: docs/guides/runbook.md#weircommittedrecordstruncated
+      - alert: WeirPossibleDataLoss
+        expr: max by (job, code) (weir_cluster_findings{code=~"POSSIBLE_DATA_LOSS|QUORUM_RECOVERED"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} may have lost acknowledged records: {{ $labels.code }}'
+          runbook: docs/guides/runbook.md#weirpossibledataloss
       - alert: WeirDiskFailed
         expr: max by (job, node) (weir_cluster_findings{code="DISK_FAILED"}) > 0
         labels: {severity: critical}
@@ -184,7 +190,7 @@ groups:
       - alert: WeirClusterDegraded
         expr: >-
           max by (job, code, node) (weir_cluster_findings{severity="degraded",
-          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED"}) > 0
+          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

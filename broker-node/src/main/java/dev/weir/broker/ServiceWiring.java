@@ -5,6 +5,7 @@ import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.admin.AdminServices;
 import dev.weir.broker.admin.CommandSubmitter;
 import dev.weir.broker.admin.EffectiveConfigs;
+import dev.weir.broker.admin.ElectionPreviewService;
 import dev.weir.broker.admin.NodeStorageService;
 import dev.weir.broker.admin.RetentionChangeGuard;
 import dev.weir.broker.admin.SalvageService;
@@ -155,6 +156,7 @@ public final class ServiceWiring implements AutoCloseable {
 
     private final MetadataReadService metadataReads;
     private final AdminServices adminServices;
+    private final ElectionPreviewService electionPreviews;
     private final KafkaAdapterFactory kafkaFactory;
     private final NodeMetrics metrics;
     private final AuditTopic auditTopic;
@@ -280,6 +282,14 @@ public final class ServiceWiring implements AutoCloseable {
                         configs,
                         offsets,
                         quotas);
+
+        electionPreviews =
+                new ElectionPreviewService(
+                        nodeId,
+                        dependencies.metadata(),
+                        access,
+                        peers,
+                        dependencies.partitions()::find);
 
         var producerIds =
                 new ProducerIdService(
@@ -465,12 +475,24 @@ public final class ServiceWiring implements AutoCloseable {
         var calls = calls("admin");
         services.add(
                 new AdminGrpcHandler(
-                                calls, metadataReads, adminServices, deletions, salvage, storage)
+                                calls,
+                                metadataReads,
+                                adminServices,
+                                deletions,
+                                electionPreviews,
+                                salvage,
+                                storage)
                         .bindService());
         services.add(SecurityGrpcHandler.bind(adminServices, calls));
         internalServices.addAll(
                 new InternalAdminGrpcHandler(
-                                status, reassignments, storage, salvage, calls("status"), calls)
+                                status,
+                                reassignments,
+                                electionPreviews,
+                                storage,
+                                salvage,
+                                calls("status"),
+                                calls)
                         .bindServices());
     }
 
@@ -483,6 +505,7 @@ public final class ServiceWiring implements AutoCloseable {
                         groups,
                         offsets,
                         peers,
+                        electionPreviews,
                         configs,
                         admin,
                         dependencies.flushes(),

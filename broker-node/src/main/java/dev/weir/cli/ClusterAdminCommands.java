@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// The `weir cluster` subcommands that change the cluster: `add-voter`, `remove-voter`,
-/// `elect-leaders`, `drain` and `remove-broker`.
+/// The `weir cluster` subcommands that change the cluster: `add-voter`, `remove-voter`, `drain` and
+/// `remove-broker`.
 final class ClusterAdminCommands {
 
     private static final String NODES_HINT = "'weir cluster describe' lists the nodes";
@@ -197,84 +197,6 @@ final class ClusterAdminCommands {
     /// Formats a voter in the syntax of `quorum.voters`.
     static String line(QuorumDescription.Voter voter) {
         return "voter %d@%s:%s".formatted(voter.nodeId(), voter.address(), voter.directoryId());
-    }
-
-    /// `weir cluster elect-leaders`.
-    @Command(
-            name = "elect-leaders",
-            description = {
-                "Moves the leadership of each partition to its preferred leader (the first"
-                        + " replica), if that replica is live and in sync.",
-                "With --unclean, a partition without an eligible leader elects any live replica,"
-                    + " and acknowledged records that only other replicas have are lost. If the"
-                    + " partition already has a leader, --unclean makes its followers discard any"
-                    + " committed records that the leader lacks."
-            },
-            footer = {
-                "",
-                "Examples:",
-                "  weir cluster elect-leaders",
-                "  weir cluster elect-leaders --topic orders --partition 3 --unclean"
-            })
-    static final class ElectLeaders extends ClientCommand {
-        @Option(
-                names = "--topic",
-                paramLabel = "TOPIC",
-                description = "Elect leaders only for this topic. Default: all topics.")
-        private @Nullable String topic;
-
-        @Option(
-                names = "--partition",
-                paramLabel = "P",
-                split = ",",
-                description = "Elect leaders only for these partitions of the topic. Default: all.")
-        private List<Integer> partitions = List.of();
-
-        @Option(
-                names = "--unclean",
-                description =
-                        "Run an unclean election, which can lose acknowledged records. Requires"
-                                + " --topic.")
-        private boolean unclean;
-
-        @Override
-        @Nullable String topicName() {
-            return topic;
-        }
-
-        @Override
-        void run(WeirClient client) {
-            if (topic == null && !partitions.isEmpty()) {
-                throw new CommandFailedException("--partition requires --topic");
-            }
-            if (topic == null && unclean) {
-                throw new CommandFailedException(
-                        "--unclean requires --topic because it can lose records; preferably specify"
-                                + " --partition too");
-            }
-            var elected = client.admin().electLeaders(topic, partitions, unclean);
-            if (isJsonOutput()) {
-                out().println(
-                                JsonBuilder.object()
-                                        .put(
-                                                "elected",
-                                                elected.stream()
-                                                        .map(
-                                                                p ->
-                                                                        JsonBuilder.object()
-                                                                                .put(
-                                                                                        "topic",
-                                                                                        p.topic())
-                                                                                .put(
-                                                                                        "partition",
-                                                                                        p
-                                                                                                .partition()))
-                                                        .toList()));
-                return;
-            }
-            elected.forEach(p -> out().println("elected " + p));
-            out().printf("changed the leader of %d partition(s)%n", elected.size());
-        }
     }
 
     /// `weir cluster drain`.

@@ -80,6 +80,10 @@ final class ExplainFormatter {
         var lines = new ArrayList<String>();
         lines.add(partition + ": " + state(response.getPartition()));
         response.getFindingsList().forEach(finding -> add(finding, lines));
+        if (response.hasUncleanElection()) {
+            lines.add("");
+            lines.addAll(ElectionPreviewText.lines(response.getUncleanElection()));
+        }
         if (response.getReplicasCount() > 0) {
             lines.add("");
             lines.add("NODE  IN SYNC     LOG END     ON DISK  TIME LAG");

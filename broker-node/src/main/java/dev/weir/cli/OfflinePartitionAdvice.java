@@ -47,7 +47,7 @@ final class OfflinePartitionAdvice {
                     .formatted(ids(partition.recovering(), " and "));
         }
         return "no replica is known to have all committed records; 'weir cluster elect-leaders"
-                + " --unclean' elects a live replica and loses the records that it lacks; if"
+                + " --unclean' elects the longest log and loses the records that it lacks; if"
                 + " files are missing or corrupt, use 'weir topic salvage' instead";
     }
 

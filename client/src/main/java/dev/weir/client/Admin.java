@@ -2,6 +2,8 @@
 package dev.weir.client;
 
 import dev.weir.api.v1.AbortTransactionRequest;
+import dev.weir.api.v1.AcknowledgeLossRequest;
+import dev.weir.api.v1.AcknowledgeLossResponse;
 import dev.weir.api.v1.AddVoterRequest;
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.AdminServiceGrpc.AdminServiceBlockingStub;
@@ -53,6 +55,8 @@ import dev.weir.api.v1.ListChangesRequest;
 import dev.weir.api.v1.ListConnectionsRequest;
 import dev.weir.api.v1.ListConnectionsResponse;
 import dev.weir.api.v1.ListGroupsRequest;
+import dev.weir.api.v1.ListLossesRequest;
+import dev.weir.api.v1.ListLossesResponse;
 import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.ListTransactionsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
@@ -69,6 +73,7 @@ import dev.weir.api.v1.ReplicaList;
 import dev.weir.api.v1.SalvagePartitionRequest;
 import dev.weir.api.v1.TransactionDescription;
 import dev.weir.api.v1.TransactionServiceGrpc;
+import dev.weir.api.v1.UncleanElectionPreview;
 
 import io.grpc.Status;
 
@@ -450,8 +455,8 @@ public final class Admin {
     /// @param partitions the partition numbers, or empty for all partitions of the topic; ignored
     ///   if `topic` is `null`
     /// @param unclean `false` moves leadership to each preferred replica that is live and in sync.
-    ///   `true` elects any live replica for partitions without a leader, **which can lose
-    ///   acknowledged records**.
+    ///   `true` elects the live replica with the longest log for partitions without a leader, **and
+    ///   confirms that acknowledged records may be lost**; see [#previewUncleanElection].
     /// @return the partitions that the election changed
     public List<TopicPartition> electLeaders(
             @Nullable String topic, List<Integer> partitions, boolean unclean) {
@@ -460,19 +465,52 @@ public final class Admin {
                         .setType(
                                 unclean
                                         ? ElectionType.ELECTION_TYPE_UNCLEAN
-                                        : ElectionType.ELECTION_TYPE_PREFERRED);
+                                        : ElectionType.ELECTION_TYPE_PREFERRED)
+                        .setAllowLoss(unclean);
         if (topic != null) {
-            var chosen =
-                    partitions.isEmpty()
-                            ? partitionsFor(topic)
-                            : partitions.stream()
-                                    .map(number -> new TopicPartition(topic, number))
-                                    .toList();
-            chosen.forEach(partition -> request.addPartitions(partitionRef(partition)));
+            request.addAllPartitions(partitionRefs(topic, partitions));
         }
         return mutate(stub -> stub.electLeaders(request.build())).getElectedList().stream()
                 .map(elected -> new TopicPartition(elected.getTopic(), elected.getPartition()))
                 .toList();
+    }
+
+    /// Returns what an unclean election would do: the end of each replica's log, the replica that
+    /// would lead, and the loss that is known. Changes nothing.
+    ///
+    /// @param partitions the partition numbers, or empty for all partitions of the topic
+    /// @return omits the partitions that need no election
+    public List<UncleanElectionPreview> previewUncleanElection(
+            String topic, List<Integer> partitions) {
+        var request =
+                ElectLeadersRequest.newBuilder()
+                        .setType(ElectionType.ELECTION_TYPE_UNCLEAN_PREVIEW)
+                        .addAllPartitions(partitionRefs(topic, partitions))
+                        .build();
+        return rpc.query(AdminServiceGrpc::newBlockingStub, stub -> stub.electLeaders(request))
+                .getPreviewsList();
+    }
+
+    private List<PartitionRef> partitionRefs(String topic, List<Integer> numbers) {
+        var chosen =
+                numbers.isEmpty()
+                        ? partitionsFor(topic)
+                        : numbers.stream()
+                                .map(number -> new TopicPartition(topic, number))
+                                .toList();
+        return chosen.stream().map(Admin::partitionRef).toList();
+    }
+
+    /// Returns the possible losses of records that no operator has acknowledged.
+    public ListLossesResponse listLosses(ListLossesRequest request) {
+        return rpc.query(AdminServiceGrpc::newBlockingStub, stub -> stub.listLosses(request));
+    }
+
+    /// Acknowledges losses that [#listLosses] returned, which ends their health findings. A later
+    /// loss in the same partition is not acknowledged.
+    public AcknowledgeLossResponse acknowledgeLoss(AcknowledgeLossRequest request) {
+        return rpc.mutateIdempotently(
+                AdminServiceGrpc::newBlockingStub, stub -> stub.acknowledgeLoss(request));
     }
 
     /// Removes the registration of a broker that is permanently down. Rejected if the broker is

@@ -80,6 +80,12 @@ class DisasterRecoveryGuideTest {
         operator.addBrokers(1, 3);
         operator.run("cluster voters 1,2,3").succeeded();
         operator.run("cluster config --config min.insync.replicas=2").succeeded();
+        operator.awaitReady();
+        assertThat(operator.run("cluster config --config acknowledged.recovery.epoch=1").exitCode())
+                .isNotZero();
+        assertThat(operator.run("cluster health").out()).contains("degraded", "QUORUM_RECOVERED");
+        assertThat(operator.run("cluster acknowledge-loss --quorum-recovery --yes").succeeded())
+                .contains("quorum recovery with epoch 1");
         operator.awaitHealthy();
 
         cluster.stop(1);
@@ -111,11 +117,15 @@ class DisasterRecoveryGuideTest {
         CliRunResult.await(
                 () -> operator.run("cluster health"), out -> out.contains("ORPHANED_PARTITIONS"));
         operator.run("broker delete-orphans 4 --yes").succeeded();
-        operator.run("cluster elect-leaders --topic orders --partition 0 --unclean").succeeded();
+        operator.run("cluster elect-leaders --topic orders --partition 0 --unclean --yes")
+                .succeeded();
         operator.addBrokers(1, 5);
         operator.run("cluster decommission 2").succeeded();
         operator.run("cluster decommission 3").succeeded();
         operator.run("cluster voters 1,4,5").succeeded();
+        assertThat(operator.run("cluster health").out())
+                .contains("POSSIBLE_DATA_LOSS", "QUORUM_RECOVERED");
+        operator.run("cluster acknowledge-loss --yes").succeeded();
         operator.awaitHealthy();
         produce("orders", "new");
         assertRecords("kept", "new");

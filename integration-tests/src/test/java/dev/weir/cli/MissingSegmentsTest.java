@@ -95,7 +95,7 @@ class MissingSegmentsTest {
         }
         assertThat(weir("explain", "partition", "oldest", "0"))
                 .contains("weir topic salvage oldest");
-        assertThat(weir("cluster", "elect-leaders", "--unclean", "--topic", "oldest"))
+        assertThat(weir("cluster", "elect-leaders", "--unclean", "--topic", "oldest", "--yes"))
                 .contains("SALVAGE_REQUIRED");
         assertThat(weir("topic", "salvage", "middle", "--output", "json").replace(" ", ""))
                 .contains("\"lost\":[{\"startOffset\":10,\"endOffset\":20}]");

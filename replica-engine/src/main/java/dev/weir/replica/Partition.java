@@ -4,6 +4,7 @@ package dev.weir.replica;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.segment.SegmentInfo;
+import dev.weir.replica.core.LogTail;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ReplicaDiagnostics;
@@ -76,6 +77,12 @@ public interface Partition {
 
     /// Returns the replica's [Usage], or empty if the log cannot be opened.
     default CompletableFuture<Optional<Usage>> usage() {
+        return CompletableFuture.completedFuture(Optional.empty());
+    }
+
+    /// Returns the end of the log, also while the partition has no leader, or empty if the log
+    /// cannot be used.
+    default CompletableFuture<Optional<LogTail>> tail() {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 

@@ -17,6 +17,7 @@ import dev.weir.broker.security.CertificateUserMapper;
 /// @param cluster elects leaders and unregisters brokers
 /// @param voters changes the voters of the metadata quorum
 /// @param records deletes records
+/// @param losses lists and acknowledges possible losses of records
 /// @param users manages passwords
 /// @param blocks blocks users
 /// @param acls manages ACLs
@@ -27,6 +28,7 @@ public record AdminServices(
         ClusterAdminService cluster,
         VoterChangeService voters,
         DeleteRecordsService records,
+        LossService losses,
         UserService users,
         UserBlockService blocks,
         AclService acls,
@@ -55,6 +57,7 @@ public record AdminServices(
                 new VoterChangeService(metadata, access, submitter),
                 new DeleteRecordsService(
                         metadata, access, limits, configs, leaderOffsets, submitter),
+                new LossService(access, submitter),
                 new UserService(access, security, !configs.config().isOpen(Listener.CLIENT)),
                 new UserBlockService(access, security),
                 new AclService(access, security, CertificateUserMapper.of(configs.config())),

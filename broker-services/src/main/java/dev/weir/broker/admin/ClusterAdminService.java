@@ -136,9 +136,12 @@ public final class ClusterAdminService {
     ///
     /// @param requested the partitions, or an empty optional for all partitions, which is not
     ///   allowed for an unclean election
+    /// @param allowsLoss whether the caller has confirmed that records may be lost, which an
+    ///   unclean election requires
     public CompletionStage<Elected> electLeaders(
             Optional<List<RequestedPartition>> requested,
             ElectionKind kind,
+            boolean allowsLoss,
             RequestContext caller) {
         access.requireOperate(caller);
         if (requested.isEmpty() && kind == ElectionKind.UNCLEAN) {
@@ -147,6 +150,13 @@ public final class ClusterAdminService {
                             "partitions",
                             "must not be empty for an unclean election, which can lose acknowledged"
                                     + " records"));
+        }
+        if (!allowsLoss && kind == ElectionKind.UNCLEAN) {
+            throw new ApiException(
+                    ApiError.badField(
+                            "allow_loss",
+                            "must be set for an unclean election, which can lose acknowledged"
+                                    + " records; preview the election, then confirm it"));
         }
         var partitions =
                 requested

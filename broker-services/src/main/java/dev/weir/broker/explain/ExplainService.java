@@ -4,6 +4,7 @@ package dev.weir.broker.explain;
 import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
 
 import dev.weir.broker.admin.EffectiveConfigs;
+import dev.weir.broker.admin.ElectionPreviewService;
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.error.ApiError;
@@ -72,6 +73,7 @@ public record ExplainService(
         GroupRouter groups,
         OffsetLookupService offsets,
         PeerClient peers,
+        ElectionPreviewService elections,
         EffectiveConfigs configs,
         Executor pool,
         Supplier<FlushActivity> flushes,
@@ -94,8 +96,12 @@ public record ExplainService(
         var id = target.partition();
         var state = image().topics().partition(id);
         if (!caller.isForwarded() && state.filter(it -> it.leader().isEmpty()).isPresent()) {
-            return CompletableFuture.completedFuture(
-                    withoutLeader(id, "the partition has no leader"));
+            var facts = facts(id, new LeaderReport.Unavailable("the partition has no leader"));
+            return offset.isPresent() || facts.state().leader().isPresent()
+                    ? CompletableFuture.completedFuture(explain(facts))
+                    : elections
+                            .compareLogs(facts.image(), List.of(id))
+                            .thenApplyAsync(logs -> explain(facts).with(logs.getFirst()), pool);
         }
         return route(
                 caller,
@@ -245,7 +251,8 @@ public record ExplainService(
                 Optional.ofNullable(log),
                 content,
                 groups.nodeId(),
-                facts.image().offset());
+                facts.image().offset(),
+                Optional.empty());
     }
 
     private CompletableFuture<GroupExplanation> atCoordinator(

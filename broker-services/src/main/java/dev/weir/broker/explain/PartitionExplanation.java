@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.explain;
 
+import dev.weir.broker.admin.core.UncleanElectionPreview;
 import dev.weir.broker.explain.core.Finding;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.OffsetInspection;
@@ -18,6 +19,7 @@ import java.util.Optional;
 /// @param content what the log contains at the record's offset; present if that is a batch
 /// @param nodeId the node that made the diagnosis
 /// @param metadataOffset the offset of that node's metadata
+/// @param uncleanElection the log ends of the replicas; present if the partition has no leader
 public record PartitionExplanation(
         List<Finding> findings,
         int partition,
@@ -26,7 +28,23 @@ public record PartitionExplanation(
         Optional<LeaderLog> log,
         Optional<OffsetInspection> content,
         int nodeId,
-        long metadataOffset) {
+        long metadataOffset,
+        Optional<UncleanElectionPreview> uncleanElection) {
+
+    /// Returns a copy with the log ends of an offline partition.
+    PartitionExplanation with(UncleanElectionPreview preview) {
+        return new PartitionExplanation(
+                findings,
+                partition,
+                state,
+                leaderAddress,
+                log,
+                content,
+                nodeId,
+                metadataOffset,
+                Optional.of(preview));
+    }
+
     /// The leader's offsets, and its view of the replicas.
     public record LeaderLog(
             long startOffset, long highWatermark, long endOffset, List<ReplicaProgress> replicas) {}

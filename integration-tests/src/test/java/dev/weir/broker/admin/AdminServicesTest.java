@@ -128,6 +128,7 @@ class AdminServicesTest {
                                                 .electLeaders(
                                                         Optional.empty(),
                                                         ElectionKind.UNCLEAN,
+                                                        true,
                                                         caller)))
                 .isEqualTo(ErrorReason.INVALID_REQUEST);
         assertThat(submitted).isEmpty();
@@ -174,7 +175,7 @@ class AdminServicesTest {
 
         var elected =
                 cluster.electLeaders(
-                        Optional.empty(), ElectionKind.PREFERRED, TestCallers.ANONYMOUS);
+                        Optional.empty(), ElectionKind.PREFERRED, false, TestCallers.ANONYMOUS);
 
         assertThat(elected.toCompletableFuture().join().partitions()).containsOnlyKeys("open");
     }

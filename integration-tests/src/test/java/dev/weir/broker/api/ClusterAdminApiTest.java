@@ -116,6 +116,7 @@ class ClusterAdminApiTest {
         var uncleanOfAll =
                 ElectLeadersRequest.newBuilder()
                         .setType(ElectionType.ELECTION_TYPE_UNCLEAN)
+                        .setAllowLoss(true)
                         .build();
 
         assertThat(reason(() -> client.admin().addVoter(noHost))).isEqualTo(invalid());

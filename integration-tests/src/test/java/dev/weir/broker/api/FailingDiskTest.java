@@ -143,6 +143,7 @@ class FailingDiskTest {
                     ElectLeadersRequest.newBuilder()
                             .addPartitions(partition)
                             .setType(ElectionType.ELECTION_TYPE_UNCLEAN)
+                            .setAllowLoss(true)
                             .build();
             assertThat(rejection(() -> client.admin().electLeaders(unclean)).reason())
                     .isEqualTo(ErrorReason.SALVAGE_REQUIRED);

@@ -14,6 +14,7 @@ import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.FrozenMetadataSource;
 import dev.weir.broker.TestNodeSettings;
 import dev.weir.broker.admin.EffectiveConfigs;
+import dev.weir.broker.admin.ElectionPreviewService;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.explain.ExplainService;
 import dev.weir.broker.group.GroupCoordinator;
@@ -50,6 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
@@ -151,6 +153,7 @@ class UnreachableLeaderTest {
                 new GroupRouter(SELF, groups, source, router, access),
                 new OffsetLookupService(resolver, router, peers),
                 peers,
+                new ElectionPreviewService(SELF, source, access, peers, _ -> Optional.empty()),
                 new EffectiveConfigs(
                         BrokerConfig.of(
                                 TestNodeSettings.ofSingleNode(directory, UUID.randomUUID()))),

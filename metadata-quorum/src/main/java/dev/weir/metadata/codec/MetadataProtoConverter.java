@@ -10,6 +10,7 @@ import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.record.LossAcknowledged;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -141,6 +142,7 @@ public final class MetadataProtoConverter {
                         .setDirectories(bytes(state.directories()))
                         .setAddedReplicaCount(state.addedReplicas().size())
                         .addAllTargetReplicas(state.targetReplicas())
+                        .setAcknowledgedUncleanEpoch(state.acknowledgedUncleanEpoch())
                         .setLeaderAndIsr(
                                 proto(
                                         PartitionChanged.to(
@@ -150,6 +152,21 @@ public final class MetadataProtoConverter {
             proto.setDeleted(proto(state.deleted()));
         }
         return proto.build();
+    }
+
+    /// Encodes the acknowledgement of a partition's possible loss.
+    public static dev.weir.metadata.v1.LossAcknowledged proto(LossAcknowledged loss) {
+        return dev.weir.metadata.v1.LossAcknowledged.newBuilder()
+                .setTopicId(bytes(loss.topicId()))
+                .setPartition(loss.partition())
+                .setUncleanEpoch(loss.uncleanEpoch())
+                .build();
+    }
+
+    /// Decodes the acknowledgement of a partition's possible loss.
+    public static LossAcknowledged record(dev.weir.metadata.v1.LossAcknowledged proto) {
+        return new LossAcknowledged(
+                id(proto.getTopicId()), proto.getPartition(), proto.getUncleanEpoch());
     }
 
     /// Encodes a partition's deletion boundary.
@@ -216,6 +233,7 @@ public final class MetadataProtoConverter {
                                         .toList())
                         .apply(change)
                         .deleted(record(created.getDeleted()))
+                        .acknowledgedUncleanEpoch(created.getAcknowledgedUncleanEpoch())
                         .build());
     }
 

@@ -17,6 +17,7 @@ import dev.weir.metadata.record.ControllerActivated;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.DirectoryRestored;
 import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.LossAcknowledged;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
@@ -144,6 +145,10 @@ public final class MetadataRecordCodec {
                     envelope(
                             MetadataRecordType.RECORDS_DELETED,
                             MetadataProtoConverter.proto(deletion));
+            case LossAcknowledged loss ->
+                    envelope(
+                            MetadataRecordType.LOSS_ACKNOWLEDGED,
+                            MetadataProtoConverter.proto(loss));
             case ReplicasChanged(var topicId, var partition, var state) ->
                     envelope(
                             MetadataRecordType.REPLICAS_CHANGED,

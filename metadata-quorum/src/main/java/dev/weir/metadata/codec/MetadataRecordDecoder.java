@@ -103,6 +103,9 @@ final class MetadataRecordDecoder {
                 case RECORDS_DELETED ->
                         MetadataProtoConverter.record(
                                 parse(dev.weir.metadata.v1.RecordsDeleted.parser(), body));
+                case LOSS_ACKNOWLEDGED ->
+                        MetadataProtoConverter.record(
+                                parse(dev.weir.metadata.v1.LossAcknowledged.parser(), body));
                 case REPLICAS_CHANGED -> {
                     var decoded =
                             MetadataProtoConverter.record(
@@ -202,6 +205,7 @@ final class MetadataRecordDecoder {
                     DIRECTORY_RESTORED,
                     PRODUCER_IDS_ALLOCATED,
                     RECORDS_DELETED,
+                    LOSS_ACKNOWLEDGED,
                     REPLICAS_CHANGED,
                     BROKER_MEMBERSHIP_CHANGED,
                     CREDENTIAL_SET,

@@ -35,7 +35,8 @@ public enum MetadataRecordType {
     QUOTA_SET(25),
     QUOTA_REMOVED(26),
     USER_BLOCKED(27),
-    USER_UNBLOCKED(28);
+    USER_UNBLOCKED(28),
+    LOSS_ACKNOWLEDGED(29);
 
     /// The version of every record type so far.
     static final int VERSION = 0;

@@ -4,6 +4,7 @@ package dev.weir.metadata.config;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.RecoveryAcknowledgement;
 
 import java.util.List;
 import java.util.Map;
@@ -57,7 +58,7 @@ public final class TopicDefaults {
 
     /// Returns whether only the controller may write this key.
     public static boolean isReserved(String name) {
-        return name.startsWith(PREFIX);
+        return name.startsWith(PREFIX) || name.equals(RecoveryAcknowledgement.KEY);
     }
 
     /// Returns the id of the metadata log, or empty before the first report.

@@ -17,6 +17,7 @@ import dev.weir.metadata.record.ControllerActivated;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.DirectoryRestored;
 import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.LossAcknowledged;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
@@ -112,6 +113,7 @@ final class ImageBuilder {
                     changeDirectories(nodeId, directoryId, false);
             case ProducerIdsAllocated allocated -> allocateProducerIds(allocated);
             case RecordsDeleted deleted -> deleteRecords(deleted);
+            case LossAcknowledged loss -> acknowledgeLoss(loss);
             case ReplicasChanged changed -> changeReplicas(changed);
             case BrokerMembershipChanged changed -> changeMembership(changed);
             case SecurityRecord change -> security = security.with(change);
@@ -243,6 +245,17 @@ final class ImageBuilder {
                 "the records are already deleted",
                 change);
         putPartition(partition, state.withDeleted(change.deleted()));
+    }
+
+    private void acknowledgeLoss(LossAcknowledged loss) {
+        var partition = new TopicIdPartition(loss.topicId(), loss.partition());
+        var state = partition(partition, loss);
+        check(
+                loss.uncleanEpoch() == state.uncleanEpoch(),
+                "the unclean epoch is " + state.uncleanEpoch(),
+                loss);
+        putPartition(
+                partition, state.toBuilder().acknowledgedUncleanEpoch(loss.uncleanEpoch()).build());
     }
 
     private void putPartition(TopicIdPartition partition, PartitionState state) {

@@ -25,6 +25,7 @@ public sealed interface MetadataRecord
                 DirectoryRestored,
                 ProducerIdsAllocated,
                 RecordsDeleted,
+                LossAcknowledged,
                 ReplicasChanged,
                 BrokerMembershipChanged,
                 SecurityRecord {}

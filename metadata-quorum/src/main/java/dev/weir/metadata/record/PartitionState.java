@@ -35,6 +35,8 @@ import java.util.UUID;
 /// @param uncleanEpoch see [PartitionChanged]; at most the leader epoch
 /// @param deleted the range removed by `DeleteRecords`; changing it does not raise the partition
 ///   epoch
+/// @param acknowledgedUncleanEpoch the last `uncleanEpoch` that an operator has acknowledged, or 0;
+///   changing it does not raise the partition epoch
 public record PartitionState(
         List<Integer> replicas,
         List<UUID> directories,
@@ -49,7 +51,8 @@ public record PartitionState(
         int partitionEpoch,
         boolean fsyncUnproven,
         int uncleanEpoch,
-        DeletionBoundary deleted) {
+        DeletionBoundary deleted,
+        int acknowledgedUncleanEpoch) {
 
     /// Copies the lists and rejects invalid values. A torn tail is forgotten when its replica
     /// leaves the ELR.
@@ -79,6 +82,7 @@ public record PartitionState(
         ArgumentChecks.atLeast(0, partitionEpoch, "partitionEpoch");
         ArgumentChecks.atLeast(0, uncleanEpoch, "uncleanEpoch");
         ArgumentChecks.atLeast(uncleanEpoch, leaderEpoch, "leaderEpoch");
+        ArgumentChecks.atLeast(0, acknowledgedUncleanEpoch, "acknowledgedUncleanEpoch");
         if (directories.size() != replicas.size()) {
             throw new IllegalArgumentException(
                     "a partition needs one directory per replica, but has "
@@ -120,7 +124,8 @@ public record PartitionState(
                 .partitionEpoch(partitionEpoch)
                 .fsyncUnproven(fsyncUnproven)
                 .uncleanEpoch(uncleanEpoch)
-                .deleted(deleted);
+                .deleted(deleted)
+                .acknowledgedUncleanEpoch(acknowledgedUncleanEpoch);
     }
 
     /// Returns a copy with `change` applied.
@@ -138,6 +143,12 @@ public record PartitionState(
     /// Returns a copy with a new deletion boundary.
     public PartitionState withDeleted(DeletionBoundary next) {
         return toBuilder().deleted(next).build();
+    }
+
+    /// Returns whether the partition may have lost committed records since an operator last
+    /// acknowledged such a loss.
+    public boolean hasUnacknowledgedLoss() {
+        return uncleanEpoch > acknowledgedUncleanEpoch;
     }
 
     /// Returns whether a reassignment is queued or running.
@@ -224,6 +235,7 @@ public record PartitionState(
         private boolean fsyncUnproven;
         private int uncleanEpoch;
         private DeletionBoundary deleted = DeletionBoundary.NONE;
+        private int acknowledgedUncleanEpoch;
 
         private Builder(List<Integer> replicas, List<UUID> directories) {
             this.replicas = replicas;
@@ -300,6 +312,11 @@ public record PartitionState(
             return this;
         }
 
+        public Builder acknowledgedUncleanEpoch(int acknowledgedUncleanEpoch) {
+            this.acknowledgedUncleanEpoch = acknowledgedUncleanEpoch;
+            return this;
+        }
+
         /// Sets the leader, the epochs and the member lists to those of `change`.
         public Builder apply(PartitionChanged change) {
             return isr(change.isr())
@@ -329,7 +346,8 @@ public record PartitionState(
                     partitionEpoch,
                     fsyncUnproven,
                     uncleanEpoch,
-                    deleted);
+                    deleted,
+                    acknowledgedUncleanEpoch);
         }
     }
 }

@@ -17,6 +17,7 @@ import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.ConfigRemoved;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.DirectoryFailed;
+import dev.weir.metadata.record.LossAcknowledged;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
@@ -101,7 +102,7 @@ final class RandomMetadataLog {
     }
 
     private List<MetadataRecord> records(ClusterImage base) {
-        return switch (random.nextInt(13)) {
+        return switch (random.nextInt(14)) {
             case 0, 1 -> createTopic();
             case 2 -> changePartition(base).orElseGet(this::createTopic);
             case 3 -> changeTopic(base).orElseGet(this::createTopic);
@@ -112,6 +113,7 @@ final class RandomMetadataLog {
             case 8 -> changeReplicas(base).orElseGet(this::createTopic);
             case 9 -> List.of(membership());
             case 10, 11 -> List.of(security(base.security()));
+            case 12 -> acknowledgeLoss(base).orElseGet(this::createTopic);
             default ->
                     List.of(new ProducerIdsAllocated(base.nextProducerId(), 1 + random.nextInt(9)));
         };
@@ -265,6 +267,17 @@ final class RandomMetadataLog {
                                             topic.topicId(),
                                             0,
                                             new DeletionBoundary(end, state.leaderEpoch())));
+                        });
+    }
+
+    private Optional<List<MetadataRecord>> acknowledgeLoss(ClusterImage base) {
+        return base.topics().all().stream()
+                .filter(topic -> topic.partitions().getFirst().hasUnacknowledgedLoss())
+                .findFirst()
+                .map(
+                        topic -> {
+                            int epoch = topic.partitions().getFirst().uncleanEpoch();
+                            return List.of(new LossAcknowledged(topic.topicId(), 0, epoch));
                         });
     }
 

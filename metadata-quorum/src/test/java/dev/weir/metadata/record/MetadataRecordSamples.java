@@ -114,6 +114,7 @@ public final class MetadataRecordSamples {
                 new SecurityRecord.QuotaRemoved(
                         QuotaEntity.ofIp(new QuotaEntity.Named("10.0.0.1")),
                         QuotaKey.CONNECTION_CREATION_RATE),
+                new LossAcknowledged(TOPIC, 3, 7),
                 new SecurityRecord.UserBlocked("alice"),
                 new SecurityRecord.UserUnblocked("bob"));
     }

@@ -25,6 +25,7 @@ import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.BatchSummary;
+import dev.weir.replica.core.LogTail;
 import dev.weir.replica.core.LookupsAwaitingFlush;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
@@ -334,6 +335,14 @@ public final class LocalPartition implements Partition {
                                 log.sizeBytes(),
                                 log.writtenBytesPerSecond(nowMs),
                                 log.lastWriteMs())));
+    }
+
+    @Override
+    public CompletableFuture<Optional<LogTail>> tail() {
+        var status = status();
+        var tail = new LogTail(log.logEndOffset(), status.highWatermark(), log.epochs());
+        return CompletableFuture.completedFuture(
+                status.offlineReason().isEmpty() ? Optional.of(tail) : Optional.empty());
     }
 
     @Override

@@ -14,6 +14,7 @@ import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.PendingFetch;
 import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
+import dev.weir.replica.core.LogTail;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.OffsetQuery;
 import dev.weir.replica.core.ReplicaDiagnostics;
@@ -226,6 +227,11 @@ final class LazyPartition implements Partition {
     @Override
     public CompletableFuture<Optional<Usage>> usage() {
         return forwardAsync(Partition::usage);
+    }
+
+    @Override
+    public CompletableFuture<Optional<LogTail>> tail() {
+        return forwardAsync(Partition::tail);
     }
 
     @Override

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.admin;
 
+import dev.weir.api.v1.AcknowledgeLossRequest;
+import dev.weir.api.v1.AcknowledgeLossResponse;
 import dev.weir.api.v1.AddVoterRequest;
 import dev.weir.api.v1.AddVoterResponse;
 import dev.weir.api.v1.AdminServiceGrpc;
@@ -24,9 +26,10 @@ import dev.weir.api.v1.DescribeConfigsRequest;
 import dev.weir.api.v1.DescribeConfigsResponse;
 import dev.weir.api.v1.ElectLeadersRequest;
 import dev.weir.api.v1.ElectLeadersResponse;
-import dev.weir.api.v1.ElectionType;
 import dev.weir.api.v1.FinalizeUpgradeRequest;
 import dev.weir.api.v1.FinalizeUpgradeResponse;
+import dev.weir.api.v1.ListLossesRequest;
+import dev.weir.api.v1.ListLossesResponse;
 import dev.weir.api.v1.QuorumVoter;
 import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.RemoveBrokerRequest;
@@ -46,6 +49,7 @@ import dev.weir.broker.admin.CommittedCommandResult;
 import dev.weir.broker.admin.ConfigAdminService.Scope;
 import dev.weir.broker.admin.DeleteRecordsOutcome;
 import dev.weir.broker.admin.DeleteRecordsService;
+import dev.weir.broker.admin.ElectionPreviewService;
 import dev.weir.broker.admin.NodeStorageService;
 import dev.weir.broker.admin.RetentionChangeGuard;
 import dev.weir.broker.admin.SalvageService;
@@ -70,6 +74,7 @@ import dev.weir.replica.core.OffsetQuery;
 
 import io.grpc.stub.StreamObserver;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -88,6 +93,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
     private final AdminServices adminServices;
     private final ClusterAdminService cluster;
     private final RetentionChangeGuard deletions;
+    private final ElectionPreviewService previews;
     private final SalvageService salvage;
     private final NodeStorageService storage;
     private final UnaryCallExecutor calls;
@@ -97,11 +103,13 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
             MetadataReadService metadata,
             AdminServices adminServices,
             RetentionChangeGuard deletions,
+            ElectionPreviewService previews,
             SalvageService salvage,
             NodeStorageService storage) {
         this.salvage = salvage;
         this.storage = storage;
         this.deletions = deletions;
+        this.previews = previews;
         this.metadata = metadata;
         this.adminServices = adminServices;
         this.cluster = adminServices.cluster();
@@ -444,11 +452,60 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
     @Override
     public void electLeaders(
             ElectLeadersRequest request, StreamObserver<ElectLeadersResponse> responseObserver) {
+        calls.execute(responseObserver, caller -> elect(request, caller));
+    }
+
+    private CompletionStage<ElectLeadersResponse> elect(
+            ElectLeadersRequest request, RequestContext caller) {
+        return switch (request.getType()) {
+            case ELECTION_TYPE_PREFERRED -> elect(request, ElectionKind.PREFERRED, caller);
+            case ELECTION_TYPE_UNCLEAN -> elect(request, ElectionKind.UNCLEAN, caller);
+            case ELECTION_TYPE_UNCLEAN_PREVIEW ->
+                    previews.preview(partitions(request).orElse(List.of()), caller)
+                            .thenApplyAsync(LossMessages::previews, calls.pool());
+            case ELECTION_TYPE_UNSPECIFIED, UNRECOGNIZED ->
+                    throw new ApiException(
+                            ApiError.badField(
+                                    "type", "must be preferred, unclean or unclean preview"));
+        };
+    }
+
+    private CompletionStage<ElectLeadersResponse> elect(
+            ElectLeadersRequest request, ElectionKind kind, RequestContext caller) {
+        return cluster.electLeaders(partitions(request), kind, request.getAllowLoss(), caller)
+                .thenApplyAsync(AdminGrpcHandler::toResponse, calls.pool());
+    }
+
+    @Override
+    public void listLosses(
+            ListLossesRequest request, StreamObserver<ListLossesResponse> responseObserver) {
         calls.execute(
                 responseObserver,
                 caller ->
-                        cluster.electLeaders(partitions(request), kind(request.getType()), caller),
-                AdminGrpcHandler::toResponse);
+                        CompletableFuture.completedStage(
+                                adminServices
+                                        .losses()
+                                        .list(
+                                                LossMessages.topic(request),
+                                                new HashSet<>(request.getPartitionsList()),
+                                                caller)),
+                LossMessages::listed);
+    }
+
+    @Override
+    public void acknowledgeLoss(
+            AcknowledgeLossRequest request,
+            StreamObserver<AcknowledgeLossResponse> responseObserver) {
+        calls.execute(
+                responseObserver,
+                caller ->
+                        adminServices
+                                .losses()
+                                .acknowledge(
+                                        LossMessages.requested(request),
+                                        request.getRecoveryEpoch(),
+                                        caller),
+                LossMessages::acknowledged);
     }
 
     /// An empty list selects all partitions.
@@ -473,16 +530,6 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
             }
         }
         return response.build();
-    }
-
-    private static ElectionKind kind(ElectionType type) {
-        return switch (type) {
-            case ELECTION_TYPE_PREFERRED -> ElectionKind.PREFERRED;
-            case ELECTION_TYPE_UNCLEAN -> ElectionKind.UNCLEAN;
-            case ELECTION_TYPE_UNSPECIFIED, UNRECOGNIZED ->
-                    throw new ApiException(
-                            ApiError.badField("type", "must be preferred or unclean"));
-        };
     }
 
     private static UUID directoryId(String text) {

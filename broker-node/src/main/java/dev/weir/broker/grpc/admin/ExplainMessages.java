@@ -14,6 +14,7 @@ import dev.weir.api.v1.QuorumMargin;
 import dev.weir.api.v1.RelevantConfig;
 import dev.weir.api.v1.Severity;
 import dev.weir.api.v1.StoredBatch;
+import dev.weir.broker.admin.wire.ElectionPreviewCodec;
 import dev.weir.broker.explain.GroupExplanation;
 import dev.weir.broker.explain.PartitionExplanation;
 import dev.weir.broker.explain.core.Finding;
@@ -40,6 +41,9 @@ final class ExplainMessages {
                         .setPartition(description(result))
                         .setNodeId(result.nodeId())
                         .setMetadataOffset(result.metadataOffset());
+        result.uncleanElection()
+                .map(ElectionPreviewCodec::preview)
+                .ifPresent(message::setUncleanElection);
         if (result.log().isPresent()) {
             message.setLogEndOffset(result.log().get().endOffset());
             result.log().get().replicas().forEach(each -> message.addReplicas(progress(each)));

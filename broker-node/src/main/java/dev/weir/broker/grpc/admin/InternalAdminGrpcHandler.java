@@ -12,6 +12,8 @@ import dev.weir.api.internal.v1.PingRequest;
 import dev.weir.api.internal.v1.PingResponse;
 import dev.weir.api.internal.v1.ReadIntactRequest;
 import dev.weir.api.internal.v1.ReadIntactResponse;
+import dev.weir.api.internal.v1.ReadLogEndsRequest;
+import dev.weir.api.internal.v1.ReadLogEndsResponse;
 import dev.weir.api.internal.v1.ReadUsageRequest;
 import dev.weir.api.internal.v1.ReadUsageResponse;
 import dev.weir.api.internal.v1.RebuildReplicaRequest;
@@ -23,8 +25,10 @@ import dev.weir.api.internal.v1.SalvagedPartition;
 import dev.weir.api.internal.v1.ScanReplicaResponse;
 import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
 import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
+import dev.weir.broker.admin.ElectionPreviewService;
 import dev.weir.broker.admin.NodeStorageService;
 import dev.weir.broker.admin.SalvageService;
+import dev.weir.broker.admin.wire.ElectionPreviewCodec;
 import dev.weir.broker.admin.wire.NodeStorageCodec;
 import dev.weir.broker.admin.wire.SalvageCodec;
 import dev.weir.broker.grpc.UnaryCallExecutor;
@@ -51,6 +55,7 @@ import java.util.function.IntFunction;
 public record InternalAdminGrpcHandler(
         ClusterStatusService status,
         ReassignmentService reassignments,
+        ElectionPreviewService elections,
         NodeStorageService storage,
         SalvageService salvage,
         UnaryCallExecutor statusCalls,
@@ -103,6 +108,15 @@ public record InternalAdminGrpcHandler(
                 observer,
                 caller -> reassignments.localUsage(NodeUsageCodec.topicIds(request), caller),
                 NodeUsageCodec::response);
+    }
+
+    @Override
+    public void readLogEnds(
+            ReadLogEndsRequest request, StreamObserver<ReadLogEndsResponse> observer) {
+        statusCalls.execute(
+                observer,
+                caller -> elections.localTails(ElectionPreviewCodec.partitions(request), caller),
+                ElectionPreviewCodec::response);
     }
 
     @Override

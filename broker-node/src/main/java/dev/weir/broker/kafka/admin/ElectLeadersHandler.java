@@ -60,7 +60,12 @@ record ElectLeadersHandler(ClusterAdminService cluster, KafkaClusterView node)
         var partitions =
                 Optional.ofNullable(request.topicPartitions())
                         .map(_ -> knownPartitions(request, node.metadata().view(call.caller())));
-        return cluster.electLeaders(partitions, kind, AdminBatch.caller(call, request.timeoutMs()))
+        // Kafka's request has no confirmation, so naming the partitions counts as one.
+        return cluster.electLeaders(
+                        partitions,
+                        kind,
+                        partitions.isPresent(),
+                        AdminBatch.caller(call, request.timeoutMs()))
                 .thenApply(
                         elected ->
                                 response(

@@ -199,8 +199,10 @@ class ForwardedMessagesTest {
         if (description.hasLeader()) {
             description.setLeader(description.getIsr(0));
         }
+        // Only the node that the client contacts explains a partition without a leader.
         var partition =
                 fill(ExplainPartitionResponse.newBuilder())
+                        .clearUncleanElection()
                         .setPartition(description)
                         .setLogEndOffset(3);
         response(

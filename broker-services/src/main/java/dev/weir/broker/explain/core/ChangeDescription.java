@@ -6,6 +6,7 @@ import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.MetadataHistoryEntry;
+import dev.weir.metadata.image.RecoveryAcknowledgement;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerMembership;
@@ -20,6 +21,7 @@ import dev.weir.metadata.record.ControllerActivated;
 import dev.weir.metadata.record.DirectoryFailed;
 import dev.weir.metadata.record.DirectoryRestored;
 import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.LossAcknowledged;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
@@ -83,6 +85,7 @@ public record ChangeDescription(
                     case PartitionChanged each -> new ConfigScope.Topic(each.topicId());
                     case ReplicasChanged each -> new ConfigScope.Topic(each.topicId());
                     case RecordsDeleted each -> new ConfigScope.Topic(each.topicId());
+                    case LossAcknowledged each -> new ConfigScope.Topic(each.topicId());
                     case ConfigSet each -> each.scope();
                     case ConfigRemoved each -> each.scope();
                     case ReplicaDirectoryChanged each -> new ConfigScope.Topic(each.topicId());
@@ -138,6 +141,9 @@ public record ChangeDescription(
             case TopicDeleted(var id) ->
                     change.before().topics().topic(id).map(topic -> topicDeleted(actor, topic));
             case PartitionCreated created -> partitionsAdded(actor, created, change);
+            case ConfigSet set when set.key().equals(RecoveryAcknowledgement.KEY) ->
+                    Optional.of(lossAcknowledged(actor, change));
+            case LossAcknowledged _ -> Optional.of(lossAcknowledged(actor, change));
             case ConfigSet set when TopicDefaults.isReserved(set.key()) -> Optional.empty();
             case ConfigSet _, ConfigRemoved _ -> Optional.of(configs(actor, records, change));
             case RecordsDeleted deleted ->
@@ -149,6 +155,22 @@ public record ChangeDescription(
             case SecurityRecord _ -> Optional.of(SecurityChangeSummary.of(actor, change));
             default -> ofNode(first, change.before());
         };
+    }
+
+    private static ChangeDescription lossAcknowledged(String actor, MetadataHistoryEntry change) {
+        var subjects = new ArrayList<String>();
+        for (var record : change.batch().records()) {
+            if (record instanceof LossAcknowledged(var id, int partition, _)) {
+                name(id, change).ifPresent(name -> subjects.add(name + "-" + partition));
+            } else {
+                subjects.add("the quorum recovery");
+            }
+        }
+        var text =
+                actor
+                        + " acknowledged the possible loss of records in "
+                        + FindingText.abbreviatedList(subjects);
+        return new ChangeDescription(text, "", List.of(), List.of());
     }
 
     /// Describes a batch that unregisters nodes. Such a batch first removes their configuration.

@@ -97,8 +97,8 @@ public final class LeaderlessFindings {
                         "the partition has no leader, so it cannot be written or read: no replica"
                                 + " is known to have all acknowledged records")
                 .withAdvice(
-                        "an unclean election makes a live replica the leader, and loses the records"
-                                + " that it lacks"
+                        "an unclean election makes the live replica with the longest log the"
+                                + " leader, and loses the records that it lacks"
                                 + salvageHint)
                 .withCommand(uncleanCommand);
     }

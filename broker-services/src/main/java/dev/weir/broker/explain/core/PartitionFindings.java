@@ -29,6 +29,7 @@ public final class PartitionFindings {
     /// Returns the findings for a partition, most important first. The list is never empty.
     public static List<Finding> of(PartitionFacts facts) {
         var findings = new ArrayList<>(problems(facts));
+        PartitionLossFinding.of(facts).ifPresent(findings::add);
         var reassignment =
                 facts.state().isReassigning()
                         ? Optional.of(ReassignmentFindings.of(facts))

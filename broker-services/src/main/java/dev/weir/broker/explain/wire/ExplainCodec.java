@@ -94,7 +94,8 @@ public final class ExplainCodec {
                 log(partition, response.getLogEndOffset(), replicas),
                 Optional.empty(),
                 response.getNodeId(),
-                response.getMetadataOffset());
+                response.getMetadataOffset(),
+                Optional.empty());
     }
 
     private static PartitionExplanation record(ExplainRecordResponse response) {
@@ -107,7 +108,8 @@ public final class ExplainCodec {
                 log(partition, response.getLogEndOffset(), List.of()),
                 response.hasBatch() ? Optional.of(content(response)) : Optional.empty(),
                 response.getNodeId(),
-                response.getMetadataOffset());
+                response.getMetadataOffset(),
+                Optional.empty());
     }
 
     /// A forwarded request is answered only by the leader, so the offsets are always present.

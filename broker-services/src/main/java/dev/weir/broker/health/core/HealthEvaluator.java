@@ -103,6 +103,7 @@ public final class HealthEvaluator {
             findings.add(staleMetadata(quorum.get()));
         }
         layout.ifPresent(advice -> findings.addAll(advice.findings()));
+        findings.addAll(LossFindings.of(facts.image(), facts.visibility()));
         findings.addAll(groups.findings());
         findings.sort(MOST_URGENT_FIRST);
     }

@@ -52,6 +52,10 @@ public enum HealthCode {
     REPLICAS_AHEAD,
     REASSIGNMENTS_BLOCKED,
 
+    // Possible losses, which last until an operator acknowledges them.
+    POSSIBLE_DATA_LOSS,
+    QUORUM_RECOVERED,
+
     // Retention.
     TOPIC_DEFAULTS_DIFFER,
     TOPIC_DEFAULTS_PENDING,

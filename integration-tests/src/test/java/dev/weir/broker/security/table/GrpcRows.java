@@ -102,6 +102,14 @@ record GrpcRows(SecretTopicCluster cluster) {
                         AdminServiceGrpc.getElectLeadersMethod(),
                         "partitions { topic {ref} } type: ELECTION_TYPE_PREFERRED"),
                 request(AdminServiceGrpc.getElectLeadersMethod(), "type: ELECTION_TYPE_PREFERRED"),
+                request(
+                        AdminServiceGrpc.getElectLeadersMethod(),
+                        "partitions { topic {ref} } type: ELECTION_TYPE_UNCLEAN_PREVIEW"),
+                request(AdminServiceGrpc.getListLossesMethod(), "topic {ref}"),
+                request(AdminServiceGrpc.getListLossesMethod(), ""),
+                request(
+                        AdminServiceGrpc.getAcknowledgeLossMethod(),
+                        "partitions { topic {ref} unclean_epoch: 1 }"),
                 request(AdminServiceGrpc.getRemoveBrokerMethod(), "node_id: 2"),
                 request(AdminServiceGrpc.getFinalizeUpgradeMethod(), "validate_only: true"));
     }
@@ -340,6 +348,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                         "ReplicaSalvageService/ReadIntact",
                         "ReplicaSalvageService/RebuildReplica",
                         "NodeStorageService/EstimateDeletion",
+                        "NodeStorageService/ReadLogEnds",
                         "NodeStorageService/DeleteOrphanedPartitions",
                         "TransactionalOffsetService/CommitInTransaction",
                         "TransactionCoordinatorService/SendMessages",

@@ -153,6 +153,9 @@ final class Requirements {
                 grpc("AdminService/DeleteOrphanedPartitions", OPERATE)
                         .variant("deleting", "allow_deletion"),
                 grpc("AdminService/ElectLeaders", OPERATE, "DESCRIBE topic").note(NAMED_TOPICS),
+                grpc("AdminService/ListLosses", "DESCRIBE cluster", "DESCRIBE topic")
+                        .note("A request for all topics only counts those without `DESCRIBE`."),
+                grpc("AdminService/AcknowledgeLoss", OPERATE, "DESCRIBE topic"),
                 grpc("AdminService/AlterVoters", OPERATE),
                 grpc("AdminService/ReplaceVoter", OPERATE),
                 grpc("AdminService/AddVoter", OPERATE),

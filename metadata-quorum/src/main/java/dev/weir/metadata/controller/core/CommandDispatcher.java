@@ -52,6 +52,8 @@ final class CommandDispatcher {
             case ControllerCommand.ElectLeaders elect -> RequestedElection.decide(elect, context);
             case ControllerCommand.DeleteRecords delete ->
                     DeleteRecordsDecider.decide(delete, context);
+            case ControllerCommand.AcknowledgeLoss loss ->
+                    AcknowledgeLossDecider.decide(loss, context.image());
             case ControllerCommand.ReportFailedDirectory report ->
                     DirectoryFailureDecider.decide(report, context);
             case ControllerCommand.AlterReassignments alter ->

@@ -8,6 +8,7 @@ import dev.weir.common.StableConstants;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.record.LossAcknowledged;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.QuorumVoter;
 import dev.weir.metadata.security.Acl;
@@ -43,6 +44,7 @@ public sealed interface ControllerCommand {
                     ReportFileConfigs _,
                     ReportFaultyReplicas _,
                     DeleteRecords _,
+                    AcknowledgeLoss _,
                     AlterReassignments _,
                     ChangeMembership _,
                     FinalizeUpgrade _,
@@ -107,6 +109,7 @@ public sealed interface ControllerCommand {
                     UnregisterBroker _,
                     ElectLeaders _,
                     DeleteRecords _,
+                    AcknowledgeLoss _,
                     AlterReassignments _,
                     ChangeMembership _,
                     FinalizeUpgrade _,
@@ -441,6 +444,19 @@ public sealed interface ControllerCommand {
     record ReportFileConfigs(
             int nodeId, List<Integer> voters, SortedMap<String, String> configs, UUID metadataId)
             implements ControllerCommand {}
+
+    /// Acknowledges possible losses of records. The result is [CommandResult.Done]. An epoch that
+    /// is not the current one is ignored, so the command never covers a loss that its author has
+    /// not seen.
+    ///
+    /// @param partitions at most [#MAX_PARTITIONS] entries
+    /// @param recoveryEpoch the quorum recovery to acknowledge, or 0 for none
+    record AcknowledgeLoss(List<LossAcknowledged> partitions, long recoveryEpoch)
+            implements ControllerCommand {
+
+        /// The maximum number of partitions in one command, which must fit in one metadata batch.
+        public static final int MAX_PARTITIONS = 4_000;
+    }
 
     /// Reports an I/O error in one of the calling broker's log directories. The result is
     /// [CommandResult.Done].

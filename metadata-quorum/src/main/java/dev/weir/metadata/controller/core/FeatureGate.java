@@ -32,6 +32,11 @@ public final class FeatureGate {
         return require(image, FeatureLevelSet.CLIENT_ISOLATION_LEVEL, "blocking users");
     }
 
+    /// Returns a rejection if the cluster cannot store the acknowledgement of a loss yet.
+    public static Optional<CommandRejection> requireForLossAcknowledgement(ClusterImage image) {
+        return require(image, FeatureLevelSet.RECOVERY_LEVEL, "acknowledging a loss");
+    }
+
     /// Returns a rejection if the change sets a quota that the cluster cannot enforce yet.
     public static Optional<CommandRejection> requireForQuota(
             ClusterImage image, QuotaChange change) {

@@ -24,7 +24,9 @@ import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.controller.core.ReplicaFault;
+import dev.weir.metadata.record.LossAcknowledged;
 import dev.weir.metadata.record.RecordsDeleted;
+import dev.weir.metadata.v1.AcknowledgeLoss;
 import dev.weir.metadata.v1.AlterPartition;
 import dev.weir.metadata.v1.BrokerProcess;
 import dev.weir.metadata.v1.ChangeMembership;
@@ -43,6 +45,7 @@ import dev.weir.metadata.v1.ReportFaultyReplicas;
 import dev.weir.metadata.v1.ReportIncompleteLeader;
 import dev.weir.metadata.v1.ReportLogEnds;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
@@ -132,6 +135,8 @@ public final class CommandCodec {
                                     .setNodeId(node)
                                     .setChange(change.name())
                                     .setValidateOnly(validateOnly));
+            case ControllerCommand.AcknowledgeLoss loss ->
+                    message.setAcknowledgeLoss(acknowledgement(loss));
             case ControllerCommand.FinalizeUpgrade(var level, var validateOnly) ->
                     message.setFinalizeUpgrade(
                             FinalizeUpgrade.newBuilder()
@@ -193,6 +198,7 @@ public final class CommandCodec {
             case ALTER_REASSIGNMENTS ->
                     TopicCommandCodec.reassignments(message.getAlterReassignments());
             case CHANGE_MEMBERSHIP -> membership(message.getChangeMembership());
+            case ACKNOWLEDGE_LOSS -> acknowledgement(message.getAcknowledgeLoss());
             case FINALIZE_UPGRADE ->
                     new ControllerCommand.FinalizeUpgrade(
                             message.getFinalizeUpgrade().getLevel(),
@@ -418,6 +424,18 @@ public final class CommandCodec {
                 incarnation(message.getBroker()),
                 nonNegative(message.getNumber(), "number"),
                 faults);
+    }
+
+    private static AcknowledgeLoss acknowledgement(ControllerCommand.AcknowledgeLoss command) {
+        var message = AcknowledgeLoss.newBuilder().setRecoveryEpoch(command.recoveryEpoch());
+        command.partitions().forEach(loss -> message.addPartitions(proto(loss)));
+        return message.build();
+    }
+
+    private static ControllerCommand acknowledgement(AcknowledgeLoss message) {
+        List<LossAcknowledged> partitions =
+                message.getPartitionsList().stream().map(MetadataProtoConverter::record).toList();
+        return new ControllerCommand.AcknowledgeLoss(partitions, message.getRecoveryEpoch());
     }
 
     private static DeleteRecords deletion(ControllerCommand.DeleteRecords command) {

@@ -156,6 +156,7 @@ final class RandomValueGenerator {
                 .fsyncUnproven(random.nextBoolean())
                 .uncleanEpoch(random.nextInt(leaderEpoch + 1))
                 .deleted((DeletionBoundary) value(DeletionBoundary.class))
+                .acknowledgedUncleanEpoch(random.nextInt(leaderEpoch + 1))
                 .build();
     }
 

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.explain.core;
+
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.FeatureLevelSet;
+
+import java.util.List;
+import java.util.Optional;
+
+/// Reports a partition's possible loss of records until an operator acknowledges it.
+public final class PartitionLossFinding {
+
+    private PartitionLossFinding() {}
+
+    static Optional<Finding> of(PartitionFacts facts) {
+        if (!facts.state().hasUnacknowledgedLoss()) {
+            return Optional.empty();
+        }
+        int epoch = facts.state().uncleanEpoch();
+        var options =
+                " --topic %s --partition %d --epoch %d"
+                        .formatted(facts.topic().name(), facts.partition(), epoch);
+        return Optional.of(
+                Finding.of(
+                                FindingCode.POSSIBLE_DATA_LOSS,
+                                List.of(),
+                                "acknowledged records may be missing: leader epoch "
+                                        + epoch
+                                        + " began without a replica that was known to have all"
+                                        + " committed records")
+                        .withAdvice(
+                                "restore or produce again what is missing; "
+                                        + acknowledgeAdvice(facts.image(), options)));
+    }
+
+    /// Returns the steps that acknowledge a loss, as a clause.
+    ///
+    /// @param options appended to the command
+    public static String acknowledgeAdvice(ClusterImage image, String options) {
+        var upgrade =
+                image.featureLevel() < FeatureLevelSet.RECOVERY_LEVEL
+                        ? "finalize the upgrade and "
+                        : "";
+        return "then " + upgrade + "run 'weir cluster acknowledge-loss" + options + "'";
+    }
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.health.core;
+
+import dev.weir.broker.admin.core.UnacknowledgedLosses;
+import dev.weir.broker.explain.core.FindingText;
+import dev.weir.broker.explain.core.PartitionLossFinding;
+import dev.weir.broker.health.core.ClusterFinding.Subject;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.security.core.Visibility;
+import dev.weir.metadata.image.ClusterImage;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// Checks cluster health for possible losses of records that no operator has acknowledged. All
+/// partitions share one finding.
+///
+/// These findings do not prevent readiness, because stopping a node does not make a past loss
+/// worse.
+final class LossFindings {
+
+    private static final String PREVIEW_COMMAND = "weir cluster acknowledge-loss --dry-run";
+
+    private LossFindings() {}
+
+    static List<ClusterFinding> of(ClusterImage image, Visibility visibility) {
+        var losses = UnacknowledgedLosses.of(image, _ -> true, visibility.topics());
+        var remedy = FindingText.sentence(PartitionLossFinding.acknowledgeAdvice(image, ""));
+        var findings = new ArrayList<ClusterFinding>();
+        if (losses.totalPartitions() > 0) {
+            findings.add(partitions(losses, remedy));
+        }
+        if (losses.recoveryEpoch().isPresent()) {
+            findings.add(quorumRecovered(remedy));
+        }
+        return findings;
+    }
+
+    private static ClusterFinding partitions(UnacknowledgedLosses losses, String remedy) {
+        var count = FindingText.partitions(losses.totalPartitions());
+        var problem = " may have lost acknowledged records";
+        var example = losses.partitions().stream().findFirst();
+        var name = example.map(loss -> loss.topic() + "-" + loss.id().partition()).orElse("");
+        var finding =
+                ClusterFinding.degraded(
+                        HealthCode.POSSIBLE_DATA_LOSS,
+                        example.map(loss -> Subject.topic(loss.topic())).orElse(Subject.cluster()),
+                        losses.totalPartitions() == 1
+                                ? "Partition " + name + problem
+                                : count + problem + ", " + name + " among them",
+                        "A leader was elected although no replica was known to have all committed"
+                                + " records. Restore or produce again what is missing. "
+                                + remedy);
+        return example.isPresent()
+                ? finding.withCommand(PREVIEW_COMMAND)
+                : finding.withheld(count + problem);
+    }
+
+    private static ClusterFinding quorumRecovered(String remedy) {
+        return ClusterFinding.degraded(
+                        HealthCode.QUORUM_RECOVERED,
+                        Subject.cluster(),
+                        "Records and metadata changes may have been lost in a quorum recovery",
+                        "The cluster continues with the metadata of one voter, which may have been"
+                                + " out of date. Check the topics, configuration, users and ACLs. "
+                                + remedy)
+                .withCommand(PREVIEW_COMMAND);
+    }
+}

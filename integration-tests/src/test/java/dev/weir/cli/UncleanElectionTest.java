@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.api.v1.AdminServiceGrpc;
+import dev.weir.api.v1.ElectLeadersRequest;
+import dev.weir.api.v1.ElectionType;
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.config.Listener;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.LeaderRouting;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+
+/// Tests an unclean election as an operator runs it: the preview, the confirmation, the finding
+/// that follows and its acknowledgement.
+@Tag("long")
+class UncleanElectionTest {
+
+    private static final String ELECT = "cluster elect-leaders --topic t --unclean";
+
+    private ClusterOperator operator;
+    private TestCluster cluster;
+
+    /// Starts the voter 1 and the brokers 2 and 3, which have the replicas of `t-0`.
+    @BeforeEach
+    void startCluster(@TempDir Path directory) {
+        operator = ClusterOperator.ofEmptyCluster(directory);
+        cluster = operator.cluster();
+        operator.startVoters(1);
+        operator.addBrokers(1, 2, 3);
+        operator.run("topic create t --replica-assignment 2:3 --config min.insync.replicas=1")
+                .succeeded();
+    }
+
+    @AfterEach
+    void closeAndAssertNoHalt() {
+        cluster.close();
+    }
+
+    @Test
+    void electionNeedsAConfirmationAndItsLossIsReportedUntilAcknowledged() {
+        produce(3);
+        operator.awaitHealthy();
+        assertThat(operator.run(ELECT).err()).contains("no partition needs an unclean election");
+        cluster.stop(3);
+        awaitExplanation("in sync 2 of");
+        produce(2);
+        cluster.stop(2);
+        cluster.start(3);
+
+        var logEnds = "(?s).* 2 +unknown +unknown +unknown +the node is down\\n +3 +0 +3 +\\d\\n.*";
+        assertThat(awaitExplanation("would elect node 3")).matches(logEnds);
+        assertThat(operator.run("cluster health").out()).doesNotContain("POSSIBLE_DATA_LOSS");
+        var unconfirmed = operator.run(ELECT);
+        assertThat(unconfirmed.out()).matches(logEnds).contains("any that only node 2 has");
+        assertThat(unconfirmed.err()).contains("add --yes");
+        assertThat(operator.run(ELECT + " --dry-run --yes --output json").succeeded())
+                .contains("\"elected\":[]", "\"leader\":3", "\"logEndOffset\":null");
+        var request = ElectLeadersRequest.newBuilder().setType(ElectionType.ELECTION_TYPE_UNCLEAN);
+        request.addPartitionsBuilder().getTopicBuilder().setName("t");
+        var stub = AdminServiceGrpc.newBlockingStub(cluster.channel(1));
+        assertThatThrownBy(() -> stub.electLeaders(request.build()))
+                .hasMessageContaining("allow_loss");
+        assertThat(explain()).contains("no leader");
+
+        assertThat(operator.run(ELECT + " --yes").succeeded()).contains("elected t-0");
+        cluster.start(2);
+        cluster.stop(1);
+        cluster.start(1);
+
+        operator.awaitReady();
+        assertThat(operator.run("cluster health").out())
+                .contains("degraded", "POSSIBLE_DATA_LOSS: Partition t-0");
+        assertThat(operator.run("cluster acknowledge-loss").err()).contains("add --yes");
+        assertThat(operator.run("cluster acknowledge-loss --epoch 99 --yes").err())
+                .contains("another epoch");
+        var advised = explain().replaceAll("(?s).*'weir (cluster acknowledge-loss[^']*)'.*", "$1");
+        operator.runOn(3, advised + " --yes").succeeded();
+        operator.awaitHealthy();
+        assertThat(explain()).doesNotContain("POSSIBLE_DATA_LOSS");
+        assertThat(operator.run("cluster history").succeeded())
+                .contains("acknowledged the possible loss of records in t-0");
+    }
+
+    @Test
+    void lostCommitMarkerIsWrittenAgain() {
+        operator.awaitHealthy();
+        var viaNode1 =
+                ConnectionConfig.of(operator.address(1, Listener.CLIENT).toString())
+                        .withRouting(LeaderRouting.VIA_BOOTSTRAP);
+        try (var client = WeirClient.connect(viaNode1)) {
+            try (var transactions = client.transactions("app")) {
+                operator.awaitHealthy();
+                transactions.run(
+                        transaction -> {
+                            transaction.send(ProducerRecord.of("t", null, new byte[1]));
+                            awaitExplanation("high watermark 1");
+                            cluster.stop(3);
+                        });
+            }
+            // This returns when the marker is acknowledged, and the outcome is no longer stored.
+            client.transactions("app").close();
+        }
+        cluster.stop(2);
+        cluster.start(3);
+        assertThat(awaitExplanation("would elect node 3")).containsPattern(" 3 +0 +1 ");
+
+        operator.run(ELECT + " --yes").succeeded();
+
+        var record =
+                CliRunResult.await(
+                        () -> operator.runOn(3, "explain record t 0 0"),
+                        out -> out.contains("RECORD_READABLE") || out.contains("RECORD_ABORTED"));
+        assertThat(record).contains("RECORD_READABLE");
+    }
+
+    @Test
+    void ordinaryRestartsAreNoLoss() {
+        produce(1);
+        operator.run("consume t --group billing --max-records 1").succeeded();
+
+        cluster.stop(2);
+        cluster.start(2);
+        cluster.stopAll();
+        cluster.start(1, 2, 3);
+
+        operator.awaitReady();
+        assertThat(operator.run("cluster acknowledge-loss").succeeded())
+                .contains("no unacknowledged loss");
+    }
+
+    private String explain() {
+        return operator.runOn(1, "explain partition t 0").succeeded();
+    }
+
+    private String awaitExplanation(String text) {
+        return CliRunResult.await(
+                () -> operator.runOn(1, "explain partition t 0"), out -> out.contains(text));
+    }
+
+    private void produce(int count) {
+        try (var client = WeirClient.connect(cluster.bootstrap());
+                var producer = client.producer(ProducerConfig.DEFAULT)) {
+            for (int i = 0; i < count; i++) {
+                producer.send(ProducerRecord.of("t", null, new byte[1])).join();
+            }
+        }
+    }
+}

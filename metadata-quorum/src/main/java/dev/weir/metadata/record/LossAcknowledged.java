@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.record;
+
+import dev.weir.metadata.common.ArgumentChecks;
+
+import java.util.UUID;
+
+/// A metadata record that stores that an operator has accepted a partition's possible loss of
+/// records. It changes no epoch. Written only from [FeatureLevelSet#RECOVERY_LEVEL].
+///
+/// @param uncleanEpoch the partition's current [PartitionState#uncleanEpoch]; at least 1
+public record LossAcknowledged(UUID topicId, int partition, int uncleanEpoch)
+        implements MetadataRecord {
+
+    public LossAcknowledged {
+        ArgumentChecks.atLeast(0, partition, "partition");
+        ArgumentChecks.atLeast(1, uncleanEpoch, "uncleanEpoch");
+    }
+}
