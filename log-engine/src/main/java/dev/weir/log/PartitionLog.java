@@ -488,8 +488,24 @@ public final class PartitionLog implements AutoCloseable {
     /// @param startOffset the new log start offset and log end offset
     /// @param history the leader's epoch history up to that offset
     /// @param states the leader's producer state at that offset
+    /// @param purgeOffset the leader's [#purgeOffset]
+    public void resetTo(
+            long startOffset, LeaderEpochHistory history, ProducerStates states, long purgeOffset) {
+        log.resetTo(startOffset, history, states, purgeOffset);
+    }
+
+    /// Resets the log for a copy from a leader that has removed no tombstone.
     public void resetTo(long startOffset, LeaderEpochHistory history, ProducerStates states) {
-        log.resetTo(startOffset, history, states);
+        resetTo(startOffset, history, states, 0);
+    }
+
+    /// Returns the offset, exclusive, below which this log, or the one that it was copied from, may
+    /// have removed tombstones. The log has no record that a tombstone below this offset deletes.
+    ///
+    /// The offset is durable, and visible here, before a read can miss a tombstone. It exceeds the
+    /// log end offset while the log is being copied. Only a reset lowers it. Thread-safe.
+    public long purgeOffset() {
+        return log.compactionFile().purgeOffset();
     }
 
     /// Returns whether a truncation or reset ran out of disk space or file descriptors and must be

@@ -592,7 +592,11 @@ final class SegmentedLog {
 
     /// Removes all segments and restarts the log at `startOffset` with the given state. Blocks on
     /// disk I/O. Like [#truncateTo], it may be repeated after a retriable error.
-    void resetTo(long startOffset, LeaderEpochHistory newEpochs, ProducerStates newProducers) {
+    void resetTo(
+            long startOffset,
+            LeaderEpochHistory newEpochs,
+            ProducerStates newProducers,
+            long purgeOffset) {
         lifecycle.requireUsable();
         if (newProducers.mapEndOffset() != startOffset
                 || !newEpochs.truncateFromEnd(startOffset + 1).equals(newEpochs)) {
@@ -604,6 +608,8 @@ final class SegmentedLog {
         }
         try {
             reset(startOffset, newEpochs, newProducers);
+            // Last, because the old segments need the old value for as long as they exist.
+            compactionFile.resetPurgeOffset(purgeOffset);
             lifecycle.finishOperation();
         } catch (LogException e) {
             throw lifecycle.failUnlessRetriable(e);

@@ -53,7 +53,7 @@ final class FrameReader {
     private long incarnationLow;
     private long session;
     private int leaderEpoch;
-    private final long[] numbers = new long[OpenSession.DISK_FULL_FIELD_NUMBER + 1];
+    private final long[] numbers = new long[OpenSession.PURGE_OFFSET_PLUS_ONE_FIELD_NUMBER + 1];
     private final ByteBuffer[] parts = new ByteBuffer[2];
     private int body;
 
@@ -197,7 +197,8 @@ final class FrameReader {
                             numbers[OpenSession.FETCH_OFFSET_FIELD_NUMBER],
                             (int) numbers[OpenSession.LAST_EPOCH_PLUS_ONE_FIELD_NUMBER] - 1,
                             numbers[OpenSession.HIGH_WATERMARK_FIELD_NUMBER],
-                            numbers[OpenSession.DISK_FULL_FIELD_NUMBER] != 0);
+                            numbers[OpenSession.DISK_FULL_FIELD_NUMBER] != 0,
+                            numbers[OpenSession.PURGE_OFFSET_PLUS_ONE_FIELD_NUMBER] - 1);
             case ToLeader.ACK_FIELD_NUMBER ->
                     new ReplicaMessage.Ack(
                             id,
@@ -231,7 +232,9 @@ final class FrameReader {
                             leaderEpoch,
                             numbers[Reset.LOG_START_FIELD_NUMBER],
                             part(0),
-                            part(1));
+                            part(1),
+                            numbers[Reset.PURGE_OFFSET_FIELD_NUMBER],
+                            numbers[Reset.RECOPY_FIELD_NUMBER] != 0);
             case ToFollower.PUSH_FIELD_NUMBER ->
                     new ReplicaMessage.Push(
                             id,

@@ -161,7 +161,10 @@ final class FrameWriter {
                                     open.lastEpoch() + 1)
                             + int32(OpenSession.LANE_FIELD_NUMBER, number(open.lane()))
                             + int64(OpenSession.HIGH_WATERMARK_FIELD_NUMBER, open.highWatermark())
-                            + int32(OpenSession.DISK_FULL_FIELD_NUMBER, open.isDiskFull() ? 1 : 0);
+                            + int32(OpenSession.DISK_FULL_FIELD_NUMBER, open.isDiskFull() ? 1 : 0)
+                            + int64(
+                                    OpenSession.PURGE_OFFSET_PLUS_ONE_FIELD_NUMBER,
+                                    open.purgeOffset() + 1);
             case ReplicaMessage.Ack ack ->
                     int64(Ack.APPENDED_END_FIELD_NUMBER, ack.appendedEnd())
                             + int64(Ack.DURABLE_END_FIELD_NUMBER, ack.durableEnd())
@@ -180,7 +183,9 @@ final class FrameWriter {
                                     reset.epochHistory().remaining())
                             + nested(
                                     Reset.PRODUCER_STATES_FIELD_NUMBER,
-                                    reset.producerStates().remaining());
+                                    reset.producerStates().remaining())
+                            + int64(Reset.PURGE_OFFSET_FIELD_NUMBER, reset.purgeOffset())
+                            + int32(Reset.RECOPY_FIELD_NUMBER, reset.isRecopy() ? 1 : 0);
             case ReplicaMessage.Push push ->
                     int64(Push.BASE_OFFSET_FIELD_NUMBER, push.baseOffset())
                             + int64(Push.HIGH_WATERMARK_FIELD_NUMBER, push.highWatermark())
@@ -201,6 +206,8 @@ final class FrameWriter {
                 out.writeInt32(OpenSession.LANE_FIELD_NUMBER, number(open.lane()));
                 out.writeInt64(OpenSession.HIGH_WATERMARK_FIELD_NUMBER, open.highWatermark());
                 out.writeBool(OpenSession.DISK_FULL_FIELD_NUMBER, open.isDiskFull());
+                out.writeInt64(
+                        OpenSession.PURGE_OFFSET_PLUS_ONE_FIELD_NUMBER, open.purgeOffset() + 1);
             }
             case ReplicaMessage.Ack ack -> {
                 out.writeInt64(Ack.APPENDED_END_FIELD_NUMBER, ack.appendedEnd());
@@ -217,6 +224,8 @@ final class FrameWriter {
                 out.writeInt64(Reset.LOG_START_FIELD_NUMBER, reset.logStart());
                 bytes(out, target, Reset.EPOCH_HISTORY_FIELD_NUMBER, reset.epochHistory());
                 bytes(out, target, Reset.PRODUCER_STATES_FIELD_NUMBER, reset.producerStates());
+                out.writeInt64(Reset.PURGE_OFFSET_FIELD_NUMBER, reset.purgeOffset());
+                out.writeBool(Reset.RECOPY_FIELD_NUMBER, reset.isRecopy());
             }
             case ReplicaMessage.Push push -> {
                 out.writeInt64(Push.BASE_OFFSET_FIELD_NUMBER, push.baseOffset());

@@ -279,4 +279,42 @@ class FrameMarshallerTest {
             super(bytes);
         }
     }
+
+    @Test
+    void purgeOffsetsSurviveEncodingAndAreUnknownFromAnEarlierVersion() throws IOException {
+        var lane = ReplicationLane.IN_SYNC;
+        var opens =
+                List.<ReplicaMessage>of(
+                        new ReplicaMessage.OpenSession(
+                                SESSION, 2, new UUID(1, 1), lane, 3, 1, 3, false, 9),
+                        new ReplicaMessage.OpenSession(
+                                SESSION,
+                                2,
+                                new UUID(1, 1),
+                                lane,
+                                3,
+                                1,
+                                3,
+                                false,
+                                ReplicaMessage.OpenSession.UNKNOWN_PURGE_OFFSET));
+        var resets =
+                List.<ReplicaMessage>of(
+                        new ReplicaMessage.Reset(
+                                SESSION,
+                                2,
+                                6,
+                                ByteBuffer.allocate(3),
+                                ByteBuffer.allocate(2),
+                                9,
+                                true));
+
+        // The generated classes omit zero values, as an earlier version omits the field.
+        var request = ReplicateRequest.parseFrom(written(FROM_FOLLOWER, opens));
+
+        assertThat(request.getMessagesList())
+                .extracting(message -> message.getOpenSession().getPurgeOffsetPlusOne())
+                .containsExactly(10L, 0L);
+        assertThat(messages(read(FROM_FOLLOWER, request.toByteArray()))).isEqualTo(opens);
+        assertThat(messages(read(FROM_LEADER, written(FROM_LEADER, resets)))).isEqualTo(resets);
+    }
 }

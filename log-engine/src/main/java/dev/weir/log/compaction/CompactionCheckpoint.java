@@ -27,8 +27,8 @@ import java.util.concurrent.locks.ReentrantLock;
 /// A truncation of the log ends a pending swap: it is rolled back if step 3 has not begun, and
 /// completed if step 3 is done.
 ///
-/// Thread-safe. [#isPlanned], [#markSwapStarted] and [#markSwapApplied] are called by the log's
-/// writer and never block.
+/// Thread-safe. [#purgeOffset], [#isPlanned], [#markSwapStarted] and [#markSwapApplied] are called
+/// by the log's writer and never block.
 public final class CompactionCheckpoint {
 
     private static final String NAME = "compaction";
@@ -37,7 +37,7 @@ public final class CompactionCheckpoint {
     private final Disk disk;
     private final CheckpointFile file;
     private final ReentrantLock lock = new ReentrantLock();
-    private CompactionState state;
+    private volatile CompactionState state;
     private long generation;
     private volatile @Nullable Swap planned;
     private volatile boolean isStarted;
@@ -116,6 +116,23 @@ public final class CompactionCheckpoint {
         }
     }
 
+    /// Returns the persisted purge offset.
+    public long purgeOffset() {
+        return state.purgeOffset();
+    }
+
+    /// Replaces the purge offset of a log that a reset has emptied. Durable on return.
+    public void resetPurgeOffset(long offset) {
+        lock.lock();
+        try {
+            if (offset != state.purgeOffset()) {
+                write(state.withPurgeOffset(offset));
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /// Returns the current generation, which each truncation or reset of the log increments.
     long generation() {
         lock.lock();
@@ -128,15 +145,18 @@ public final class CompactionCheckpoint {
 
     /// Records the segments that are about to be replaced. Durable on return.
     ///
+    /// @param purgeOffset the offset after the last tombstone that the swap removes, or 0
     /// @return `false`, without writing anything, if the log has been truncated since
     ///   `expectedGeneration`
-    boolean planSwap(long expectedGeneration, Swap swap) {
+    boolean planSwap(long expectedGeneration, Swap swap, long purgeOffset) {
         lock.lock();
         try {
             if (expectedGeneration != generation) {
                 return false;
             }
-            write(state.with(Optional.of(swap)));
+            write(
+                    state.with(Optional.of(swap))
+                            .withPurgeOffset(Math.max(state.purgeOffset(), purgeOffset)));
             isStarted = false;
             isApplied = false;
             planned = swap;

@@ -16,16 +16,18 @@ import java.util.Optional;
 /// | 4 | number of segments in the pending swap, or 0; if there is a swap: |
 /// | 8 | nonce in the names of the replacement files |
 /// | 8 | base offset of each replaced segment, ascending |
+/// | 8 | purge offset, with or without a swap; earlier versions ignore it and do not write it |
 ///
 /// @param passes the completed passes, by ascending end offset; at the time of a pass, each key had
 ///   only one record below its end offset
 /// @param swap the pending swap
-public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
+/// @param purgeOffset see [dev.weir.log.PartitionLog#purgeOffset]
+public record CompactionState(List<Pass> passes, Optional<Swap> swap, long purgeOffset) {
 
     /// Beyond this number, passes are dropped, which only delays the removal of tombstones.
     private static final int MAX_PASSES = 64;
 
-    static final CompactionState NONE = new CompactionState(List.of(), Optional.empty());
+    static final CompactionState NONE = new CompactionState(List.of(), Optional.empty(), 0);
 
     /// A completed compaction pass.
     ///
@@ -61,7 +63,11 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
     }
 
     CompactionState with(Optional<Swap> next) {
-        return new CompactionState(passes, next);
+        return new CompactionState(passes, next, purgeOffset);
+    }
+
+    CompactionState withPurgeOffset(long offset) {
+        return new CompactionState(passes, swap, offset);
     }
 
     CompactionState with(Pass pass) {
@@ -71,7 +77,7 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
         if (next.size() > MAX_PASSES) {
             next.remove(mostRedundantPass(next));
         }
-        return new CompactionState(next, swap);
+        return new CompactionState(next, swap, purgeOffset);
     }
 
     /// Returns the index of the pass, other than the first and last, whose neighbors are closest in
@@ -92,7 +98,9 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
     /// Returns the state without the passes that end above `endOffset`.
     CompactionState truncatedTo(long endOffset) {
         return new CompactionState(
-                passes.stream().filter(pass -> pass.endOffset() <= endOffset).toList(), swap);
+                passes.stream().filter(pass -> pass.endOffset() <= endOffset).toList(),
+                swap,
+                purgeOffset);
     }
 
     byte[] encode() {
@@ -101,13 +109,13 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
                 2 * Integer.BYTES
                         + passes.size() * 2 * Long.BYTES
                         + (swap.isPresent() ? Long.BYTES : 0)
-                        + bases.size() * Long.BYTES;
+                        + (bases.size() + 1) * Long.BYTES;
         var bytes = ByteBuffer.allocate(size).putInt(passes.size());
         passes.forEach(pass -> bytes.putLong(pass.endOffset()).putLong(pass.timeMs()));
         bytes.putInt(bases.size());
         swap.ifPresent(it -> bytes.putLong(it.nonce()));
         bases.forEach(bytes::putLong);
-        return bytes.array();
+        return bytes.putLong(purgeOffset).array();
     }
 
     static CompactionState decode(ByteBuffer bytes) {
@@ -115,15 +123,25 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap) {
         for (var remaining = bytes.getInt(); remaining > 0; remaining--) {
             passes.add(new Pass(bytes.getLong(), bytes.getLong()));
         }
+        var swap = decodeSwap(bytes);
+        // An earlier version may have removed any tombstone in the range that it has compacted.
+        long purgeOffset =
+                bytes.hasRemaining()
+                        ? bytes.getLong()
+                        : passes.stream().mapToLong(Pass::endOffset).max().orElse(0);
+        return new CompactionState(passes, swap, purgeOffset);
+    }
+
+    private static Optional<Swap> decodeSwap(ByteBuffer bytes) {
         var count = bytes.getInt();
         if (count == 0) {
-            return new CompactionState(passes, Optional.empty());
+            return Optional.empty();
         }
         var nonce = bytes.getLong();
         var bases = new ArrayList<Long>();
         for (var remaining = count; remaining > 0; remaining--) {
             bases.add(bytes.getLong());
         }
-        return new CompactionState(passes, Optional.of(new Swap(nonce, List.copyOf(bases))));
+        return Optional.of(new Swap(nonce, List.copyOf(bases)));
     }
 }

@@ -82,6 +82,9 @@ public final class CompactionTask implements Runnable {
     /// they delete remains.
     private long tombstoneHorizon;
 
+    /// The offset after the last tombstone that this pass has removed for its age, or 0.
+    private long purgeOffset;
+
     /// The leader epoch of the previous batch.
     private int leaderEpoch = -1;
 
@@ -187,7 +190,7 @@ public final class CompactionTask implements Runnable {
             }
             var isPlanned = false;
             try {
-                isPlanned = checkpoint.planSwap(generation, swap);
+                isPlanned = checkpoint.planSwap(generation, swap, purgeOffset);
             } finally {
                 if (!isPlanned) {
                     cleaned.discard(files);
@@ -375,7 +378,14 @@ public final class CompactionTask implements Runnable {
         if (key == null || offsetMap == null) {
             return true;
         }
-        return offsetMap.latestOffset(key) <= offset && !(isTombstone && offset < tombstoneHorizon);
+        if (offsetMap.latestOffset(key) > offset) {
+            return false;
+        }
+        if (isTombstone && offset < tombstoneHorizon) {
+            purgeOffset = offset + 1;
+            return false;
+        }
+        return true;
     }
 
     private static RecordBatch readBatch(

@@ -56,6 +56,9 @@ final class FollowerSession {
     /// Whether the follower reported a full disk when it opened the current session.
     private boolean isDiskFull;
 
+    /// Whether the current session showed that the follower must copy the log again.
+    private boolean isOutdated;
+
     FollowerSession(int nodeId, long logEnd, long nowMs) {
         this.nodeId = nodeId;
         caughtUpMs = nowMs;
@@ -83,6 +86,14 @@ final class FollowerSession {
 
     void setDiskFull(boolean isDiskFull) {
         this.isDiskFull = isDiskFull;
+    }
+
+    boolean isOutdated() {
+        return isOutdated;
+    }
+
+    void markOutdated() {
+        isOutdated = true;
     }
 
     boolean isAccepted() {
@@ -168,6 +179,7 @@ final class FollowerSession {
     }
 
     private void clearOffsets() {
+        isOutdated = false;
         appendedEnd = UNKNOWN;
         durableEnd = UNKNOWN;
         reportedHighWatermark = UNKNOWN;

@@ -207,30 +207,60 @@ final class FollowerSessionManager {
         var log = context.log();
         var session = open.session();
         var logEnd = context.ends().appended();
+        long purgeOffset = log.purgeOffset();
         switch (LogDivergenceResult.of(log, logEnd, open.fetchOffset(), open.lastEpoch())) {
+            case LogDivergenceResult.Matching _ when RecopyPolicy.isRequired(open, purgeOffset) ->
+                    requestRecopy(follower, open);
             case LogDivergenceResult.Matching _ -> {
                 follower.accept(context.nowMs());
                 context.emit(
                         new ReplicaEffect.StartPush(
-                                follower.nodeId(), session, open.lane(), open.fetchOffset()));
+                                follower.nodeId(),
+                                session,
+                                open.lane(),
+                                open.fetchOffset(),
+                                purgeOffset));
             }
             case LogDivergenceResult.Diverged(int epoch, long endOffset) -> {
                 recordMissingCommitted(follower, open, endOffset);
                 send(follower, new ReplicaMessage.Diverged(session, leaderEpoch, epoch, endOffset));
             }
             case LogDivergenceResult.ResetRequired _ -> {
-                var point = log.resetPoint();
-                recordMissingCommitted(follower, open, point.logStart());
-                send(
-                        follower,
-                        new ReplicaMessage.Reset(
-                                session,
-                                leaderEpoch,
-                                point.logStart(),
-                                point.epochHistory(),
-                                point.producerStates()));
+                recordMissingCommitted(follower, open, log.logStartOffset());
+                sendReset(follower, session, false);
             }
         }
+    }
+
+    /// Resets a follower that may have missed a tombstone, once that endangers no record.
+    ///
+    /// Such a follower lacks committed records. It can be in the ISR only if its disk was restored
+    /// unnoticed, and then leaves the ISR first, so that it is not elected with an empty log. The
+    /// reset also waits while this log is corrupt, because the follower may have the intact copy.
+    private void requestRecopy(FollowerSession follower, ReplicaMessage.OpenSession open) {
+        follower.markOutdated();
+        boolean hasRecords = open.lastEpoch() >= 0;
+        if (context.committed().isr().contains(follower.nodeId())
+                || (hasRecords && context.log().isCorrupt())) {
+            ReplicaMessageRejector.reject(follower.nodeId(), open, context);
+        } else {
+            sendReset(follower, open.session(), true);
+        }
+    }
+
+    private void sendReset(
+            FollowerSession follower, ReplicationSessionId session, boolean isRecopy) {
+        var point = context.log().resetPoint();
+        send(
+                follower,
+                new ReplicaMessage.Reset(
+                        session,
+                        leaderEpoch,
+                        point.logStart(),
+                        point.epochHistory(),
+                        point.producerStates(),
+                        context.log().purgeOffset(),
+                        isRecopy));
     }
 
     private static void recordMissingCommitted(
@@ -333,9 +363,12 @@ final class FollowerSessionManager {
         checkedMs = context.nowMs();
     }
 
-    /// Returns whether an ISR member is lagging for a reason other than the leader's own pause.
+    /// Returns whether an ISR member must copy the log again, or is lagging for a reason other than
+    /// the leader's own pause.
     boolean mustLeaveIsr(int nodeId) {
-        return context.nowMs() >= graceUntilMs && isLagging(nodeId);
+        var follower = followers.get(nodeId);
+        return (follower != null && follower.isOutdated())
+                || (context.nowMs() >= graceUntilMs && isLagging(nodeId));
     }
 
     /// Returns the lag time, or three times the lag of the leader's own disk if that is longer.

@@ -138,7 +138,8 @@ final class FollowerState implements EpochState {
                                 end,
                                 isEmpty ? -1 : context.log().latestEpoch(),
                                 context.highWatermark().offset(),
-                                context.isDiskFull())));
+                                context.isDiskFull(),
+                                context.log().purgeOffset())));
     }
 
     /// Ends the session and schedules a new one after a backoff.
@@ -271,13 +272,14 @@ final class FollowerState implements EpochState {
             return;
         }
         // A leader that deleted the committed records normally has a log start offset at or above
-        // this replica's high watermark.
-        if (!context.mayTruncateTo(reset.logStart())) {
+        // this replica's high watermark. After a recopy, the leader still has them.
+        if (!reset.isRecopy() && !context.mayTruncateTo(reset.logStart())) {
             rejectTruncation(reset.logStart());
             return;
         }
         session = null;
         truncating = true;
+        context.setRecopying(reset.isRecopy());
         context.emit(new ReplicaEffect.ResetTo(reset));
     }
 

@@ -25,6 +25,9 @@ final class ReplicaContext {
     private long nowMs;
     private boolean isDiskFull;
 
+    /// Whether the running reset removes only records that the leader has.
+    private boolean isRecopying;
+
     ReplicaContext(
             ReplicaIdentity identity,
             RecoveredLogState state,
@@ -96,9 +99,14 @@ final class ReplicaContext {
     /// Reports the loss of committed records if a truncation or reset moved the log end offset
     /// below the high watermark.
     void onTruncated(long logEnd) {
-        if (logEnd < highWatermark.offset()) {
+        if (logEnd < highWatermark.offset() && !isRecopying) {
             emit(new ReplicaEffect.ReportCommittedTruncation(highWatermark.offset(), logEnd));
         }
+        isRecopying = false;
+    }
+
+    void setRecopying(boolean isRecopying) {
+        this.isRecopying = isRecopying;
     }
 
     /// Returns whether the log may be truncated to `logEnd` to match the leader. Records below the

@@ -50,9 +50,23 @@ public sealed interface ReplicaEffect {
     /// it. The first push is sent immediately, even if it is empty, and later ones as the log
     /// grows. Each push starts where the previous one ended and carries the current high watermark
     /// and log start offset.
+    ///
+    /// @param purgeOffset the log's purge offset when the session was accepted. The caller must end
+    ///   the stream if that offset rises above the next one to push.
     record StartPush(
-            int follower, ReplicationSessionId session, ReplicationLane lane, long fromOffset)
-            implements ReplicaEffect {}
+            int follower,
+            ReplicationSessionId session,
+            ReplicationLane lane,
+            long fromOffset,
+            long purgeOffset)
+            implements ReplicaEffect {
+
+        /// Starts pushing a log from which no tombstone was removed.
+        public StartPush(
+                int follower, ReplicationSessionId session, ReplicationLane lane, long fromOffset) {
+            this(follower, session, lane, fromOffset, 0);
+        }
+    }
 
     /// Advances a follower's flow-control window, because it has acknowledged all records below
     /// `ackedEnd`.

@@ -26,6 +26,17 @@ public interface ReplicaLogView extends ProducerStateView {
     /// Returns the first retained offset.
     long logStartOffset();
 
+    /// Returns the offset, exclusive, below which the log may lack tombstones; see
+    /// [dev.weir.log.PartitionLog#purgeOffset]. Compaction can raise it at any time.
+    default long purgeOffset() {
+        return 0;
+    }
+
+    /// Returns whether some of the stored data is known to be corrupt.
+    default boolean isCorrupt() {
+        return false;
+    }
+
     /// Returns the smaller of `highWatermark` and the first offset of any transaction whose marker
     /// is not below it. Must not be called while the log is being truncated.
     long lastStableOffset(long highWatermark);

@@ -35,6 +35,7 @@ public sealed interface ReplicaMessage {
     /// @param highWatermark the follower's high watermark, from which the leader can detect that it
     ///   lacks committed records
     /// @param isDiskFull whether the follower's last append was rejected for lack of disk space
+    /// @param purgeOffset the purge offset of the follower's log, or [#UNKNOWN_PURGE_OFFSET]
     record OpenSession(
             ReplicationSessionId session,
             int leaderEpoch,
@@ -43,8 +44,35 @@ public sealed interface ReplicaMessage {
             long fetchOffset,
             int lastEpoch,
             long highWatermark,
-            boolean isDiskFull)
-            implements ToLeader {}
+            boolean isDiskFull,
+            long purgeOffset)
+            implements ToLeader {
+
+        /// The purge offset of a follower whose version does not track it.
+        public static final long UNKNOWN_PURGE_OFFSET = -1;
+
+        /// Creates the request of a log from which no tombstone was removed.
+        public OpenSession(
+                ReplicationSessionId session,
+                int leaderEpoch,
+                UUID directoryId,
+                ReplicationLane lane,
+                long fetchOffset,
+                int lastEpoch,
+                long highWatermark,
+                boolean isDiskFull) {
+            this(
+                    session,
+                    leaderEpoch,
+                    directoryId,
+                    lane,
+                    fetchOffset,
+                    lastEpoch,
+                    highWatermark,
+                    isDiskFull,
+                    0);
+        }
+    }
 
     /// Acknowledges the follower's end offsets. Never sent before the follower has accepted the
     /// session's first push.
@@ -116,13 +144,29 @@ public sealed interface ReplicaMessage {
     ///
     /// @param epochHistory the encoded leader epochs below `logStart`
     /// @param producerStates the encoded producer state as of `logStart`
+    /// @param purgeOffset the purge offset of the leader's log, which the new log adopts
+    /// @param isRecopy whether the follower's log is a prefix of the leader's, so that the reset
+    ///   loses no record, and is needed only because of removed tombstones
     record Reset(
             ReplicationSessionId session,
             int leaderEpoch,
             long logStart,
             ByteBuffer epochHistory,
-            ByteBuffer producerStates)
-            implements ToFollower {}
+            ByteBuffer producerStates,
+            long purgeOffset,
+            boolean isRecopy)
+            implements ToFollower {
+
+        /// Creates the reset of a leader that has removed no tombstone.
+        public Reset(
+                ReplicationSessionId session,
+                int leaderEpoch,
+                long logStart,
+                ByteBuffer epochHistory,
+                ByteBuffer producerStates) {
+            this(session, leaderEpoch, logStart, epochHistory, producerStates, 0, false);
+        }
+    }
 
     /// Carries zero or more batches that start at the follower's log end offset.
     ///

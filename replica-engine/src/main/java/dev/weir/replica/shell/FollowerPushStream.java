@@ -306,6 +306,14 @@ final class FollowerPushStream {
             slice.release();
             return false;
         }
+        // Checked after the read, because the offset rises before a tombstone disappears.
+        long purgeOffset = log.purgeOffset();
+        if (purgeOffset != target.purgeOffset() && nextOffset < purgeOffset) {
+            // The next session decides whether the follower copies the log again.
+            slice.release();
+            fail();
+            return false;
+        }
         if (slice.baseOffset() < nextOffset) {
             // The follower's log ends in the middle of a batch, so it is not a prefix of this log.
             slice.release();

@@ -50,6 +50,16 @@ record PartitionLogView(PartitionLog log) implements ReplicaLogView {
     }
 
     @Override
+    public long purgeOffset() {
+        return log.purgeOffset();
+    }
+
+    @Override
+    public boolean isCorrupt() {
+        return log.scrub().isCorrupt();
+    }
+
+    @Override
     public long lastStableOffset(long highWatermark) {
         return log.lastStableOffset(highWatermark);
     }

@@ -70,13 +70,18 @@ final class TruncationTask {
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
                 .log(
-                        "Discarding the log and restarting it at the leader's log start offset {}",
-                        reset.logStart());
+                        "Discarding the log and restarting it at the leader's log start offset"
+                                + " {}{}",
+                        reset.logStart(),
+                        reset.isRecopy()
+                                ? ", because it may have missed tombstones that compaction has"
+                                        + " removed"
+                                : "");
         begin(
                 () -> {
                     var history = LeaderEpochHistory.decode(reset.epochHistory().duplicate());
                     var states = producers(reset).orElseThrow();
-                    log.resetTo(reset.logStart(), history, states);
+                    log.resetTo(reset.logStart(), history, states, reset.purgeOffset());
                     return new ReplicaEvent.ResetDone(reset.logStart());
                 });
     }

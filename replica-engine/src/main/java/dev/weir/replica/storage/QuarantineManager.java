@@ -102,11 +102,6 @@ final class QuarantineManager {
         partition.setRefilling(refilling.contains(partition.id()));
     }
 
-    /// Returns whether the partition has quarantined files that are still protected.
-    boolean protects(TopicIdPartition id) {
-        return refilling.contains(id);
-    }
-
     /// Records that the log was rebuilt from all intact data, including the quarantined files.
     void onSalvaged(TopicIdPartition id) {
         refilling.remove(id);

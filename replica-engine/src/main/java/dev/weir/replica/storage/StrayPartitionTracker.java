@@ -82,15 +82,6 @@ final class StrayPartitionTracker {
         }
     }
 
-    /// Returns whether a partition has files in this directory, or the disk fails to tell.
-    boolean mayHaveFiles(TopicIdPartition id) {
-        try {
-            return hasFiles(id);
-        } catch (LogException _) {
-            return true;
-        }
-    }
-
     private boolean hasFiles(TopicIdPartition id) {
         return directory.disk().isDirectory(directory.path().resolve(id.directoryName()));
     }
@@ -134,7 +125,7 @@ final class StrayPartitionTracker {
     }
 
     /// Removes the files that an earlier replica left behind, before a reassignment adds a new one.
-    /// The old log may have keys whose tombstones the other replicas have since removed. A possible
+    /// The old log may be from other metadata, so its leader epochs would prove nothing. A possible
     /// orphan is renamed instead, and left for an operator to delete. Blocks on the disk.
     ///
     /// Does nothing for the first image, in which the files belong to the replica that is being

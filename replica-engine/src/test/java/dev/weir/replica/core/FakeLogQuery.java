@@ -17,6 +17,8 @@ final class FakeLogQuery implements ReplicaLogView {
 
     private final ProducerStates producers;
     long startOffset;
+    long purgeOffset;
+    boolean isCorrupt;
 
     /// The first offset of an open transaction.
     long firstOpenOffset = Long.MAX_VALUE;
@@ -55,6 +57,16 @@ final class FakeLogQuery implements ReplicaLogView {
     @Override
     public long logStartOffset() {
         return startOffset;
+    }
+
+    @Override
+    public long purgeOffset() {
+        return purgeOffset;
+    }
+
+    @Override
+    public boolean isCorrupt() {
+        return isCorrupt;
     }
 
     @Override

@@ -12,10 +12,8 @@ import dev.weir.log.LogDirectory;
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
-import dev.weir.log.RetentionPolicy;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
-import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
 import dev.weir.log.disk.ForwardingDisk;
@@ -42,7 +40,6 @@ import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.NotLeaderHint;
-import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
@@ -539,86 +536,6 @@ class DataDirectoryTest {
 
             assertThat(partition(directory, 0).status().logEndOffset()).isEqualTo(1);
             assertThat(partition(directory, 1).status().logEndOffset()).isZero();
-        }
-    }
-
-    /// Applies a state of partition 0, whose replicas are on the nodes 1, 2 and 3.
-    private static void applyLeader(
-            DataDirectory directory, boolean isCompacted, int epoch, int leaderId, Integer... isr) {
-        var assignment =
-                AssignmentBuilder.of(
-                                OTHER_NODE,
-                                new AssignedReplica(3, new UUID(8, 3), new UUID(7, 3), true),
-                                new AssignedReplica(1, new UUID(9, 1), DIRECTORY, true))
-                        .replicationFactor(2)
-                        .leader(leaderId)
-                        .isr(List.of(isr))
-                        .epochs(epoch, epoch)
-                        .build();
-        var compaction = new CompactionConfig(isCompacted, 0, 0, CompactionConfig.NO_MAX_LAG);
-        var change =
-                new ReplicaAssignmentChange.Assigned(
-                        id(0),
-                        assignment,
-                        PartitionConfig.DEFAULT,
-                        new LogConfig(
-                                1 << 20, 60_000, 4_096, true, RetentionPolicy.FOREVER, compaction));
-        directory.partitions().apply(epoch, List.of(change));
-    }
-
-    /// Creates a file that exists for as long as the current log of partition 0 does.
-    private Path markLog() throws IOException {
-        var log = Files.createDirectories(path().resolve(id(0).directoryName()));
-        return Files.createFile(log.resolve("marker"));
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void initialCopyRestartsWithEachNewLeaderOnlyIfCompacted(boolean isCompacted)
-            throws IOException {
-        try (var directory = formatted()) {
-            directory.onRegistered(1);
-            applyLeader(directory, isCompacted, 1, 2, 2, 3);
-            var marker = markLog();
-
-            applyLeader(directory, isCompacted, 2, 2, 2, 3);
-            applyLeader(directory, isCompacted, 3, PartitionAssignment.NO_LEADER, 3);
-            assertThat(marker).exists();
-
-            applyLeader(directory, isCompacted, 4, 3, 2, 3);
-            assertThat(Files.deleteIfExists(marker)).isEqualTo(!isCompacted);
-
-            markLog();
-            applyLeader(directory, isCompacted, 5, 2, 2, 3);
-            assertThat(Files.exists(marker)).isEqualTo(!isCompacted);
-            assertThat(partition(directory, 0).status().offlineReason()).isEmpty();
-        }
-    }
-
-    @Test
-    void compactedReplicaThatWasInSyncKeepsItsLogWhenTheLeaderChanges() throws IOException {
-        try (var directory = formatted()) {
-            directory.onRegistered(1);
-            applyLeader(directory, true, 1, 2, 2, 3);
-            var marker = markLog();
-
-            applyLeader(directory, true, 2, 2, 1, 2, 3);
-            applyLeader(directory, true, 3, 3, 3);
-
-            assertThat(marker).exists();
-        }
-    }
-
-    @Test
-    void compactedLogFromBeforeTheStartIsKeptWhenTheLeaderChanges() {
-        writeTwoPartitions();
-        try (var directory = open()) {
-            directory.onRegistered(2);
-
-            applyLeader(directory, true, 2, 2, 2, 3);
-            applyLeader(directory, true, 3, 3, 2, 3);
-
-            assertThat(partition(directory, 0).status().logEndOffset()).isEqualTo(1);
         }
     }
 

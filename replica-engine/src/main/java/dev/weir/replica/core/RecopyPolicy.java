@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+/// Decides whether a follower whose log is a prefix of the leader's must copy the log again,
+/// because it could otherwise keep a record whose tombstone compaction has removed.
+///
+/// A log that reaches both purge offsets has missed no tombstone. A shorter log may continue only
+/// if the two offsets are equal. It is then a copy in progress, and has no record that a tombstone
+/// below that offset deletes. A leader with a higher offset may lack a tombstone that the copy
+/// needs, and one with a lower offset may have records that the copy's own offset rules out.
+///
+/// Transaction markers need no such rule. Compaction removes a marker only if the producer's next
+/// one has the same outcome; see `RedundantMarkers`.
+final class RecopyPolicy {
+
+    private RecopyPolicy() {}
+
+    /// Returns whether the follower's log must be reset. A follower of an earlier version never is,
+    /// because it would take the reset for a sign that the leader has lost committed records.
+    static boolean isRequired(ReplicaMessage.OpenSession open, long leaderPurgeOffset) {
+        return open.purgeOffset() != ReplicaMessage.OpenSession.UNKNOWN_PURGE_OFFSET
+                && open.purgeOffset() != leaderPurgeOffset
+                && open.fetchOffset() < Math.max(open.purgeOffset(), leaderPurgeOffset);
+    }
+}
