@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -500,5 +502,41 @@ class JournalTest {
                     }
                 });
         return found;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"journal.wal, false", "journal.wal, true", "journal-checkpoint, false", "journal-checkpoint, true"})
+    void fileThatIsLostWhileRunningLosesNoRecordAfterTheNextCheck(String name, boolean isReplaced) {
+        startWithFrames(3);
+        disk.delete(PATH.resolve(name));
+        if (isReplaced) {
+            try (var other = disk.create(PATH.resolve(name))) {
+                other.allocate(0, CHUNK_BYTES);
+            }
+        }
+        disk.syncDirectory(PATH);
+        assertThat(appendAndFlush(logs)).isZero();
+
+        directory.journal().replaceIfLost();
+
+        assertRecoversCompletely(5);
+        assertThat(appendAndFlush(logs)).as("flushes that the new journal refused").isZero();
+        assertRecoversCompletely(6);
+    }
+
+    @Test
+    void checkOfAnIntactJournalFlushesNothing() {
+        startWithFrames(3);
+        flushedFiles.clear();
+
+        directory.journal().replaceIfLost();
+
+        assertThat(flushedFiles).isEmpty();
+    }
+
+    private void assertRecoversCompletely(long endOffset) {
+        var recovered = reopen(afterPowerLoss());
+        assertThat(recovered.isUnverified()).isFalse();
+        assertThat(open(recovered, 0).logEndOffset()).isEqualTo(endOffset);
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.journal;
 
+import java.util.Optional;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.log.LogException;
@@ -25,7 +26,8 @@ import java.util.function.LongSupplier;
 /// frees the space of the copies.
 ///
 /// The journal never waits for space. It refuses entries instead, and their logs flush their own
-/// files. Its file exists from the first write until [#remove].
+/// files. Its file exists from the first write until [#remove], or until
+/// [#replaceIfLost] finds that another process has damaged it.
 ///
 /// Thread-safe. A write and a checkpoint can run at the same time.
 public final class Journal {
@@ -56,6 +58,9 @@ public final class Journal {
 
     /// Whether an entry has been refused for lack of space since [#durableCheckpoint] was written.
     private volatile boolean isFull;
+
+    /// Whether entries are refused until [#replaceIfLost] has removed a damaged journal.
+    private volatile boolean isLost;
 
     private final ReentrantLock writeLock = new ReentrantLock();
 
@@ -162,14 +167,14 @@ public final class Journal {
     /// Returns the file, positioned where a frame with this entry fits, or null if it has no space.
     @GuardedBy("writeLock")
     private @Nullable JournalFile fileWithSpaceFor(SegmentFlush entry) {
-        if (!isWritable || refusedEntries.sum() < retryAtRefusedEntries) {
+        if (!isWritable || isLost || refusedEntries.sum() < retryAtRefusedEntries) {
             return null;
         }
         try {
             var current = file;
             if (current == null) {
                 // The ID is never 0, so that a block of zeros is not a frame.
-                current = JournalFile.create(disk, directory, nonces.getAsLong() | 1, config);
+                current = JournalFile.create(disk, directory, nonces.getAsLong() | 1, config, durableCheckpoint);
                 file = current;
             }
             if (current.remainingBytes() >= JournalFrame.HEADER_BYTES + sizeOf(entry)
@@ -278,6 +283,66 @@ public final class Journal {
         if (!needed.equals(durableCheckpoint)) {
             needed.write(disk, directory, current.id());
             durableCheckpoint = needed;
+        }
+    }
+
+    /// Checks that a replay would still find the journal's two files. If another process has
+    /// deleted, replaced or shortened one, flushes all journaled segments and removes the journal;
+    /// the next write creates a new one. Logs flush their own files meanwhile. Call it every few
+    /// seconds. Blocks on disk I/O.
+    ///
+    /// @throws LogException.DiskFailedException if the disk has failed
+    public void replaceIfLost() {
+        checkpointLock.lock();
+        try {
+            var current = file;
+            if (current != null && (isLost || detectLoss(current))) {
+                discard(current);
+            }
+        } catch (LogException.DiskFullException | LogException.ResourcesExhaustedException e) {
+            LOG.debug("The check of the journal of {} is repeated later", directory, e);
+        } finally {
+            checkpointLock.unlock();
+        }
+    }
+
+    @GuardedBy("checkpointLock")
+    private boolean detectLoss(JournalFile current) {
+        String name;
+        if (!current.isAt(disk, directory.resolve(JournalFile.NAME))) {
+            name = JournalFile.NAME;
+        } else if (!JournalCheckpoint.read(disk, directory, current.id()).equals(Optional.of(durableCheckpoint))) {
+            name = JournalFile.CHECKPOINT_NAME;
+        } else {
+            return false;
+        }
+        LOG.error(
+                "{} was deleted, replaced or truncated by another process; flushing all segments and starting a new journal. Stop that process: a power loss before this check could have lost acknowledged records",
+                directory.resolve(name));
+        // Waits for a running write, whose frame would otherwise escape the flushes.
+        writeLock.lock();
+        try {
+            isLost = true;
+        } finally {
+            writeLock.unlock();
+        }
+        return true;
+    }
+
+    @GuardedBy("checkpointLock")
+    private void discard(JournalFile lost) {
+        while (contents.oldest().isPresent()) {
+            flushOldestSegment();
+        }
+        JournalFile.remove(disk, directory);
+        writeLock.lock();
+        try {
+            lost.close();
+            file = null;
+            durableCheckpoint = contents.neededFrames();
+            isLost = false;
+        } finally {
+            writeLock.unlock();
         }
     }
 

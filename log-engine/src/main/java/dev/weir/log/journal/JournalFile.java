@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.journal;
 
+import java.util.Optional;
 import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
@@ -15,7 +16,7 @@ import java.util.List;
 ///
 /// A journal exists from the moment at which the directory's identity names it.
 ///
-/// Not thread-safe.
+/// Not thread-safe, except for [#id] and [#isAt].
 public final class JournalFile {
     /// The name of the file in its data directory.
     public static final String NAME = "journal.wal";
@@ -29,6 +30,7 @@ public final class JournalFile {
 
     private final DiskFile file;
     private final long id;
+    private final Optional<Object> fileKey;
     private final JournalConfig config;
 
     /// For each chunk of the file, the sequence number of its last frame, or 0.
@@ -36,11 +38,14 @@ public final class JournalFile {
 
     private final byte[] padding;
 
-    private int chunkCount;
+    /// Volatile for [#isAt].
+    private volatile int chunkCount;
+
     private long position;
     private long chunkEndPosition;
 
-    private JournalFile(DiskFile file, long id, JournalConfig config) {
+    private JournalFile(DiskFile file, Optional<Object> fileKey, long id, JournalConfig config) {
+this.fileKey = fileKey;
         this.file = file;
         this.id = id;
         this.config = config;
@@ -50,17 +55,24 @@ public final class JournalFile {
 
     /// Creates an empty journal in a directory that has none. Durable on return.
     static JournalFile create(Disk disk, Path directory, long id, JournalConfig config) {
+        return create(disk, directory, id, config, JournalCheckpoint.EMPTY);
+    }
+
+    /// Creates an empty journal whose first frame will have the sequence number in `start`.
+    static JournalFile create(Disk disk, Path directory, long id, JournalConfig config, JournalCheckpoint start) {
         remove(disk, directory);
-        var created = new JournalFile(disk.create(directory.resolve(NAME)), id, config);
+        var path = directory.resolve(NAME);
+        var file = disk.create(path);
         try {
+            var created = new JournalFile(file, disk.status(path).map(Disk.FileStatus::key), id, config);
             created.grow();
             // An empty file is then evidence of damage.
             created.file.flush();
-            JournalCheckpoint.EMPTY.write(disk, directory, id);
+            start.write(disk, directory, id);
             LogDirectoryIdentity.recordJournal(disk, directory, id);
             return created;
         } catch (LogException e) {
-            created.close();
+            file.close();
             throw e;
         }
     }
@@ -77,6 +89,15 @@ public final class JournalFile {
 
     long id() {
         return id;
+    }
+
+    /// Returns whether `path` still names this file, at its full size.
+    boolean isAt(Disk disk, Path path) {
+        long sizeBytes = (long) chunkCount * config.chunkBytes();
+        return disk.status(path)
+                .filter(status -> fileKey.equals(Optional.of(status.key())))
+                .filter(status -> status.sizeBytes() >= sizeBytes)
+                .isPresent();
     }
 
     /// Returns the size limit of the next frame, in bytes.
@@ -111,7 +132,7 @@ public final class JournalFile {
         for (long size = file.sizeBytes(); size < endBytes; size = file.sizeBytes()) {
             file.allocate(size, Math.min(endBytes, size + ZEROS_PER_WRITE_BYTES));
         }
-        chunkCount++;
+        chunkCount = (int) (endBytes / config.chunkBytes());
     }
 
     /// Completes a frame, writes it and flushes the file.

@@ -522,7 +522,7 @@ public final class DataDirectory implements AutoCloseable {
         checkpoints.wake();
         scrubber.start();
         schedule(REOPEN_MS, "reopening of offline partitions", partitions::reopen);
-        schedule(FILE_CHECK_MS, "segment file check", this::checkFiles);
+        schedule(FILE_CHECK_MS, "file check", this::checkFiles);
         schedule(retentionCheckMs, "retention", partitions::clean);
         schedule(COMPACTION_LAG_CHECK_MS, "compaction lag check", partitions::checkCompactionLag);
         schedule(CLOCK_CHECKPOINT_MS, "clock checkpoint", this::writeClockCheckpoint);
@@ -532,6 +532,7 @@ public final class DataDirectory implements AutoCloseable {
     private void checkFiles() {
         if (!failed.get()) {
             partitions.repairs().checkFiles();
+            directory.journal().replaceIfLost();
         }
         // Compaction marks the corruption that it finds, but does not wake the scrubber.
         if (scrubber.corruptPartitions() > 0) {
