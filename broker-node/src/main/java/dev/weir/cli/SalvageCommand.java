@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.FindingCode;
 import dev.weir.client.ClientException;
 import dev.weir.client.SalvageResult;
 import dev.weir.client.TopicPartition;
@@ -23,6 +24,8 @@ import java.util.TreeMap;
         description = {
             "Recovers partitions that have no leader because all of their replicas have lost"
                     + " files.",
+            "Also gives up corrupt records that no in-sync replica can repair. Such a partition is"
+                    + " offline during the salvage.",
             "Keeps every record that any replica still has, and shows the offsets that are lost."
                     + " Consumers skip them, and they are never reused.",
             "Reads each partition completely. Without --execute it only shows the plan."
@@ -43,7 +46,9 @@ final class SalvageCommand extends ClientCommand {
     @Option(
             names = "--partition",
             paramLabel = "P",
-            description = "Salvage only this partition. Default: all partitions without a leader.")
+            description =
+                    "Salvage only this partition. Default: all partitions without a leader or with"
+                            + " a corrupt one.")
     private @Nullable Integer partition;
 
     @Option(names = "--execute", description = "Salvage the partitions. This cannot be undone.")
@@ -72,7 +77,11 @@ final class SalvageCommand extends ClientCommand {
                 partition != null
                         ? PartitionArgumentResolver.partitions(client, topic, partition)
                         : client.admin().describeTopic(topic).partitions().stream()
-                                .filter(each -> each.leader().isEmpty())
+                                .filter(
+                                        each ->
+                                                each.leader().isEmpty()
+                                                        || hasCorruptLeader(
+                                                                client, each.partition()))
                                 .map(each -> new TopicPartition(topic, each.partition()))
                                 .toList();
         var results = new TreeMap<Integer, SalvageResult>();
@@ -93,7 +102,10 @@ final class SalvageCommand extends ClientCommand {
                                     .put("executed", execute)
                                     .put("partitions", each.toList()));
         } else if (partitions.isEmpty()) {
-            out().println("every partition of " + topic + " has a leader: nothing to salvage");
+            out().println(
+                            "every partition of "
+                                    + topic
+                                    + " has a leader without known corruption: nothing to salvage");
         } else {
             results.forEach(this::print);
         }
@@ -104,6 +116,15 @@ final class SalvageCommand extends ClientCommand {
         if (!failures.isEmpty()) {
             throw new CommandFailedException(String.join("; ", failures));
         }
+    }
+
+    private boolean hasCorruptLeader(WeirClient client, int number) {
+        return client
+                .admin()
+                .explainPartition(new TopicPartition(topic, number))
+                .getFindingsList()
+                .stream()
+                .anyMatch(finding -> finding.getCode() == FindingCode.FINDING_CODE_RECORD_CORRUPT);
     }
 
     private SalvageResult.Mode mode() {

@@ -255,7 +255,8 @@ public final class Admin {
     }
 
     /// Recovers a partition that is offline because its replicas have lost files. The salvage keeps
-    /// every record that any replica still has, and never reuses an offset.
+    /// every record that any replica still has, and never reuses an offset. It also gives up
+    /// corrupt records that no in-sync replica can repair; the partition is offline meanwhile.
     ///
     /// @param mode whether to preview or execute the salvage
     /// @param timeout used instead of the request timeout, because each replica reads its whole log

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,6 +21,8 @@ import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -505,7 +505,12 @@ class JournalTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"journal.wal, false", "journal.wal, true", "journal-checkpoint, false", "journal-checkpoint, true"})
+    @CsvSource({
+        "journal.wal, false",
+        "journal.wal, true",
+        "journal-checkpoint, false",
+        "journal-checkpoint, true"
+    })
     void fileThatIsLostWhileRunningLosesNoRecordAfterTheNextCheck(String name, boolean isReplaced) {
         startWithFrames(3);
         disk.delete(PATH.resolve(name));

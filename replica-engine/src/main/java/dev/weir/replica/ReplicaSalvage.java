@@ -24,6 +24,16 @@ public interface ReplicaSalvage {
     /// @param logs its log and its pending quarantined logs
     record Scan(boolean hasLostData, List<IntactOffsetsSummary> logs) {}
 
+    /// Returns whether the replica is known to have corrupt records. Reads no file.
+    CompletableFuture<Boolean> isCorrupt();
+
+    /// Closes the replica's log, if it is open, and reports it as lost. The replica stays offline
+    /// until it is rebuilt or its node restarts. If another replica leads before that, the log is
+    /// quarantined and copied again.
+    ///
+    /// @param leaderEpoch an epoch that the replica's node must have applied on completion
+    CompletableFuture<Void> takeOffline(int leaderEpoch);
+
     /// Reads all files of the replica and changes nothing.
     CompletableFuture<Scan> scan();
 

@@ -15,6 +15,7 @@ import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.salvage.SalvagePlan;
+import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.BrokerState;
@@ -31,10 +32,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -42,10 +46,16 @@ import java.util.function.IntFunction;
 /// Recovers a partition whose replicas have all lost files (ADR 0026). It scans the replicas, has
 /// one of them rebuild its log from all intact records, and elects that replica as the leader.
 ///
+/// A partition that has a leader is salvaged only if all its in-sync replicas are corrupt. Its
+/// replicas are then taken offline first.
+///
 /// Stateless and thread-safe; never blocks.
 public final class SalvageService {
 
     private static final Logger LOG = LoggerFactory.getLogger(SalvageService.class);
+
+    /// How long the controller may take to react to replicas that were taken offline.
+    private static final long RESIGNATION_TIMEOUT_MS = 30_000;
 
     /// The result or preview of a salvage.
     ///
@@ -95,42 +105,184 @@ public final class SalvageService {
                             "partition " + name + " does not exist"));
         }
         var state = topic.partitions().get(key.number());
-        if (state.leader().isPresent()) {
-            throw failure(name, "it has a leader, from which its replicas recover automatically");
-        }
         var id = new TopicIdPartition(topic.topicId(), key.number());
-        IntFunction<ReplicaSalvage> nodes = replicas(id, caller);
-        var scans = new TreeMap<Integer, CompletableFuture<Optional<ReplicaSalvage.Scan>>>();
-        for (int node : state.replicas()) {
-            boolean isFenced = image.brokers().broker(node).map(BrokerState::isFenced).orElse(true);
-            scans.put(
-                    node,
-                    isFenced
-                            ? CompletableFuture.completedFuture(Optional.empty())
-                            : scan(nodes.apply(node), node, name));
+        var run = new Run(name, id, replicas(id, caller), ignoreUnavailable, caller);
+        if (state.leader().isEmpty()) {
+            return execute ? run.execute(state) : run.plan(state);
         }
-        return CompletableFuture.allOf(scans.values().toArray(CompletableFuture<?>[]::new))
-                .thenApply(_ -> plan(name, state, scans))
-                .thenCompose(
-                        result -> {
-                            if (!execute) {
-                                return CompletableFuture.completedStage(result);
-                            }
-                            if (!ignoreUnavailable && !result.unavailableNodes().isEmpty()) {
+        var preview = run.requireCorruptIsr(state).thenCompose(_ -> run.plan(state));
+        return execute
+                ? preview.thenApply(run::requireAvailable)
+                        .thenCompose(result -> run.takeOffline(state, result.unavailableNodes()))
+                        .thenCompose(run::execute)
+                : preview;
+    }
+
+    /// The steps of one salvage.
+    private final class Run {
+        private final String name;
+        private final TopicIdPartition id;
+        private final IntFunction<ReplicaSalvage> nodes;
+        private final boolean ignoreUnavailable;
+        private final RequestContext caller;
+
+        Run(
+                String name,
+                TopicIdPartition id,
+                IntFunction<ReplicaSalvage> nodes,
+                boolean ignoreUnavailable,
+                RequestContext caller) {
+            this.name = name;
+            this.id = id;
+            this.nodes = nodes;
+            this.ignoreUnavailable = ignoreUnavailable;
+            this.caller = caller;
+        }
+
+        /// Asks all running replicas, so that a node that does not know these steps fails the
+        /// salvage before it has changed anything.
+        CompletableFuture<Void> requireCorruptIsr(PartitionState state) {
+            var running =
+                    state.replicas().stream()
+                            .filter(node -> state.isr().contains(node) || !isFenced(node))
+                            .toList();
+            Set<Integer> corrupt = ConcurrentHashMap.newKeySet();
+            return onEach(
+                            running,
+                            node ->
+                                    nodes.apply(node)
+                                            .isCorrupt()
+                                            .thenAccept(
+                                                    isCorrupt -> {
+                                                        if (isCorrupt) {
+                                                            corrupt.add(node);
+                                                        }
+                                                    }))
+                    .thenRun(
+                            () -> {
+                                if (!corrupt.containsAll(state.isr())) {
+                                    throw failure(
+                                            name,
+                                            "it has a leader and an in-sync replica without known"
+                                                    + " corruption, from which its replicas recover"
+                                                    + " automatically");
+                                }
+                            });
+        }
+
+        CompletableFuture<Result> plan(PartitionState state) {
+            var scans = new TreeMap<Integer, CompletableFuture<Optional<ReplicaSalvage.Scan>>>();
+            for (int node : state.replicas()) {
+                scans.put(
+                        node,
+                        isFenced(node)
+                                ? CompletableFuture.completedFuture(Optional.empty())
+                                : scan(nodes.apply(node), node, name));
+            }
+            return CompletableFuture.allOf(scans.values().toArray(CompletableFuture<?>[]::new))
+                    .thenApply(_ -> SalvageService.plan(name, state, scans));
+        }
+
+        Result requireAvailable(Result result) {
+            if (!ignoreUnavailable && !result.unavailableNodes().isEmpty()) {
+                throw failure(
+                        name,
+                        "the replicas on nodes "
+                                + result.unavailableNodes()
+                                + " are unavailable and may have more records;"
+                                + " start them, or ignore unavailable replicas");
+            }
+            return result;
+        }
+
+        /// Takes the replicas that can lead offline, and then all of them: while the partition has
+        /// a leader, a replica that is taken offline just starts a new copy.
+        ///
+        /// @return the state without a leader
+        CompletableFuture<PartitionState> takeOffline(
+                PartitionState state, List<Integer> unavailable) {
+            var available =
+                    state.replicas().stream().filter(node -> !unavailable.contains(node)).toList();
+            var electable =
+                    available.stream()
+                            .filter(
+                                    node ->
+                                            state.isr().contains(node)
+                                                    || state.elr().contains(node))
+                            .toList();
+            return takeOffline(electable, state.leaderEpoch())
+                    .thenCompose(
+                            _ ->
+                                    awaitNoLeader(
+                                            metadata.image(),
+                                            StreamTimer.nowMs() + RESIGNATION_TIMEOUT_MS))
+                    .thenCompose(
+                            next ->
+                                    takeOffline(available, next.leaderEpoch())
+                                            .thenApply(_ -> next));
+        }
+
+        private CompletableFuture<Void> takeOffline(List<Integer> replicas, int leaderEpoch) {
+            return onEach(replicas, node -> nodes.apply(node).takeOffline(leaderEpoch));
+        }
+
+        private CompletableFuture<PartitionState> awaitNoLeader(
+                ClusterImage image, long deadlineMs) {
+            var state =
+                    image.topics()
+                            .partition(id)
+                            .orElseThrow(() -> failure(name, "its topic was deleted"));
+            if (state.leader().isEmpty()) {
+                return CompletableFuture.completedFuture(state);
+            }
+            return metadata.imageAtLeast(image.offset() + 1)
+                    .toCompletableFuture()
+                    .copy()
+                    .orTimeout(deadlineMs - StreamTimer.nowMs(), TimeUnit.MILLISECONDS)
+                    .exceptionally(
+                            _ -> {
                                 throw failure(
                                         name,
-                                        "the replicas on nodes "
-                                                + result.unavailableNodes()
-                                                + " are unavailable and may have more records;"
-                                                + " start them, or ignore unavailable replicas");
-                            }
-                            int leader = result.plan().nodeId();
-                            var rebuilt =
-                                    nodes.apply(leader)
-                                            .rebuild(state.leaderEpoch(), result.plan(), nodes);
-                            return electAfter(rebuilt, name, id, leader, caller)
-                                    .thenApply(_ -> result);
-                        });
+                                        "its replicas were taken offline, but it still has a"
+                                                + " leader; check the controller with 'weir cluster"
+                                                + " health', and run the salvage again");
+                            })
+                    .thenCompose(next -> awaitNoLeader(next, deadlineMs));
+        }
+
+        CompletableFuture<Result> execute(PartitionState state) {
+            return plan(state)
+                    .thenApply(this::requireAvailable)
+                    .thenCompose(
+                            result -> {
+                                int leader = result.plan().nodeId();
+                                var rebuilt =
+                                        nodes.apply(leader)
+                                                .rebuild(state.leaderEpoch(), result.plan(), nodes);
+                                return electAfter(rebuilt, name, id, leader, caller)
+                                        .thenApply(_ -> result);
+                            });
+        }
+
+        /// Runs a step on replicas in parallel, and names the node in a failure.
+        private CompletableFuture<Void> onEach(
+                List<Integer> replicas, IntFunction<CompletableFuture<Void>> step) {
+            var steps = new ArrayList<CompletableFuture<Void>>();
+            for (int node : replicas) {
+                steps.add(
+                        step.apply(node)
+                                .exceptionally(
+                                        cause -> {
+                                            throw failure(
+                                                    name, "node " + node + ": " + message(cause));
+                                        }));
+            }
+            return CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new));
+        }
+    }
+
+    private boolean isFenced(int node) {
+        return metadata.image().brokers().broker(node).map(BrokerState::isFenced).orElse(true);
     }
 
     /// Runs one step of another node's salvage on this node's replica.
@@ -200,8 +352,10 @@ public final class SalvageService {
                 continue;
             }
             boolean isComplete = state.isr().contains(node) || state.elr().contains(node);
+            // In the preview for a partition with a leader, no replica is offline yet.
+            boolean mayRebuild = scan.hasLostData() || state.leader().isPresent();
             for (var log : scan.logs()) {
-                sources.add(new SalvagePlan.Source(node, isComplete, scan.hasLostData(), log));
+                sources.add(new SalvagePlan.Source(node, isComplete, mayRebuild, log));
             }
         }
         var cause =

@@ -69,13 +69,18 @@ public final class LocalUsageSource {
                 && status.offlineReason().isEmpty()
                 && status.logEndOffset() == 0) {
             // This avoids opening logs that have never been used.
-            return CompletableFuture.completedFuture(Optional.of(new Replica(0, 0, isFull)));
+            return CompletableFuture.completedFuture(Optional.of(new Replica(0, 0, isFull, false)));
         }
         var usage = partition.usage();
         return usage.thenApply(
                 found ->
                         found.map(
-                                log -> new Replica(log.sizeBytes(), log.bytesPerSecond(), isFull)));
+                                log ->
+                                        new Replica(
+                                                log.sizeBytes(),
+                                                log.bytesPerSecond(),
+                                                isFull,
+                                                status.isCorrupt())));
     }
 
     private List<NodeUsage.Disk> disks(List<NodeReport.Directory> directories) {

@@ -114,7 +114,8 @@ public record LocalNodeReporter(
                                                             used.lastWriteMs(),
                                                             status.logStartOffset(),
                                                             status.highWatermark(),
-                                                            status.lastStableOffset()));
+                                                            status.lastStableOffset(),
+                                                            status.isCorrupt()));
                         });
     }
 

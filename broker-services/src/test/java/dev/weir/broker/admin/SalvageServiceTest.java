@@ -101,6 +101,15 @@ class SalvageServiceTest {
     }
 
     private static final class CorruptReplica implements ReplicaSalvage {
+        @Override
+        public CompletableFuture<Boolean> isCorrupt() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public CompletableFuture<Void> takeOffline(int leaderEpoch) {
+            throw new UnsupportedOperationException();
+        }
 
         @Override
         public CompletableFuture<Scan> scan() {

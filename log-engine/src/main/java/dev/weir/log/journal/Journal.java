@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.journal;
 
-import java.util.Optional;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.log.LogException;
@@ -16,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntConsumer;
@@ -26,8 +26,8 @@ import java.util.function.LongSupplier;
 /// frees the space of the copies.
 ///
 /// The journal never waits for space. It refuses entries instead, and their logs flush their own
-/// files. Its file exists from the first write until [#remove], or until
-/// [#replaceIfLost] finds that another process has damaged it.
+/// files. Its file exists from the first write until [#remove], or until [#replaceIfLost] finds
+/// that another process has damaged it.
 ///
 /// Thread-safe. A write and a checkpoint can run at the same time.
 public final class Journal {
@@ -174,7 +174,9 @@ public final class Journal {
             var current = file;
             if (current == null) {
                 // The ID is never 0, so that a block of zeros is not a frame.
-                current = JournalFile.create(disk, directory, nonces.getAsLong() | 1, config, durableCheckpoint);
+                current =
+                        JournalFile.create(
+                                disk, directory, nonces.getAsLong() | 1, config, durableCheckpoint);
                 file = current;
             }
             if (current.remainingBytes() >= JournalFrame.HEADER_BYTES + sizeOf(entry)
@@ -311,13 +313,16 @@ public final class Journal {
         String name;
         if (!current.isAt(disk, directory.resolve(JournalFile.NAME))) {
             name = JournalFile.NAME;
-        } else if (!JournalCheckpoint.read(disk, directory, current.id()).equals(Optional.of(durableCheckpoint))) {
+        } else if (!JournalCheckpoint.read(disk, directory, current.id())
+                .equals(Optional.of(durableCheckpoint))) {
             name = JournalFile.CHECKPOINT_NAME;
         } else {
             return false;
         }
         LOG.error(
-                "{} was deleted, replaced or truncated by another process; flushing all segments and starting a new journal. Stop that process: a power loss before this check could have lost acknowledged records",
+                "{} was deleted, replaced or truncated by another process; flushing all segments"
+                        + " and starting a new journal. Stop that process: a power loss before this"
+                        + " check could have lost acknowledged records",
                 directory.resolve(name));
         // Waits for a running write, whose frame would otherwise escape the flushes.
         writeLock.lock();

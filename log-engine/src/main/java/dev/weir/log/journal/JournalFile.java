@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.journal;
 
-import java.util.Optional;
 import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
@@ -10,6 +9,7 @@ import dev.weir.log.disk.DiskFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /// The file of a journal: an array of chunks, each filled with frames from its start. A chunk is
 /// reused once none of its frames is needed, and the file grows only if no chunk is free.
@@ -45,7 +45,7 @@ public final class JournalFile {
     private long chunkEndPosition;
 
     private JournalFile(DiskFile file, Optional<Object> fileKey, long id, JournalConfig config) {
-this.fileKey = fileKey;
+        this.fileKey = fileKey;
         this.file = file;
         this.id = id;
         this.config = config;
@@ -59,12 +59,14 @@ this.fileKey = fileKey;
     }
 
     /// Creates an empty journal whose first frame will have the sequence number in `start`.
-    static JournalFile create(Disk disk, Path directory, long id, JournalConfig config, JournalCheckpoint start) {
+    static JournalFile create(
+            Disk disk, Path directory, long id, JournalConfig config, JournalCheckpoint start) {
         remove(disk, directory);
         var path = directory.resolve(NAME);
         var file = disk.create(path);
         try {
-            var created = new JournalFile(file, disk.status(path).map(Disk.FileStatus::key), id, config);
+            var created =
+                    new JournalFile(file, disk.status(path).map(Disk.FileStatus::key), id, config);
             created.grow();
             // An empty file is then evidence of damage.
             created.file.flush();

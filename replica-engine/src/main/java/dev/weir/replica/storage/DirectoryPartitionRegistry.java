@@ -38,6 +38,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
@@ -52,6 +53,9 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     /// How long to wait for a partition to close, including its last flush.
     private static final long CLOSE_TIMEOUT_MS = 10_000;
+
+    /// How long a step of a salvage waits for metadata that another node has already applied.
+    private static final long METADATA_TIMEOUT_MS = 10_000;
 
     /// The number of partitions up to which all are opened as soon as they are assigned. That takes
     /// little time and reveals corruption immediately.
@@ -103,6 +107,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     /// Held while metadata is applied and while partitions are reopened, so a reopen delays the
     /// next image.
     private final ReentrantLock applyLock = new ReentrantLock();
+
+    private final Condition imageApplied = applyLock.newCondition();
 
     /// A version number that is incremented after each partition is opened or removed.
     private final AtomicInteger changes = new AtomicInteger();
@@ -196,6 +202,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         try {
             apply(changes);
             strays.onImageApplied(assigned.keySet(), metadataOffset);
+            imageApplied.signalAll();
         } finally {
             applyLock.unlock();
         }
@@ -332,6 +339,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         corrupt.remove(id);
         tornTails.remove(id);
         awaitingResignation.remove(id);
+        quarantine.allowOpen(id);
         removals.values().removeIf(CompletableFuture::isDone);
         removals.merge(id, remove(id), CompletableFuture::allOf);
     }
@@ -511,6 +519,42 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             highWatermarks.put(id, partition.highWatermark());
             publish(id, new OfflinePartition(id, next.assignment(), reason));
             return Optional.of(closeLog.get());
+        } finally {
+            applyLock.unlock();
+        }
+    }
+
+    /// Treats a partition that [#takeOffline] is closing like one whose log has failed to open.
+    /// Call it from `closeLog`.
+    void markLost(TopicIdPartition id) {
+        if (open.get(id) instanceof OfflinePartition offline) {
+            corrupt.put(id, RecoveryMode.KEEP_ALL);
+            publish(id, new OfflinePartition(id, offline.assignment(), offline.reason(), true));
+        }
+    }
+
+    /// Blocks until the partition's applied leader epoch is at least `leaderEpoch`, and returns its
+    /// assignment.
+    ///
+    /// @throws IllegalStateException if the partition is removed, or after 10 seconds
+    PartitionAssignment awaitLeaderEpoch(TopicIdPartition id, int leaderEpoch) {
+        long remainingNs = TimeUnit.MILLISECONDS.toNanos(METADATA_TIMEOUT_MS);
+        applyLock.lock();
+        try {
+            while (true) {
+                var next = assigned.get(id);
+                if (next != null && next.assignment().leaderEpoch() >= leaderEpoch) {
+                    return next.assignment();
+                }
+                if (next == null || remainingNs <= 0) {
+                    throw new IllegalStateException(
+                            "the node has no replica in leader epoch " + leaderEpoch);
+                }
+                remainingNs = imageApplied.awaitNanos(remainingNs);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted while waiting for metadata", e);
         } finally {
             applyLock.unlock();
         }

@@ -134,6 +134,17 @@ final class LogRepairManager implements AutoCloseable {
     ReplicaSalvage salvage(TopicIdPartition id) {
         return new ReplicaSalvage() {
             @Override
+            public CompletableFuture<Boolean> isCorrupt() {
+                return CompletableFuture.completedFuture(
+                        partitions.find(id).filter(it -> it.status().isCorrupt()).isPresent());
+            }
+
+            @Override
+            public CompletableFuture<Void> takeOffline(int leaderEpoch) {
+                return CompletableFuture.runAsync(() -> closeForSalvage(id, leaderEpoch), executor);
+            }
+
+            @Override
             public CompletableFuture<Scan> scan() {
                 return CompletableFuture.supplyAsync(() -> scanFiles(id), executor);
             }
@@ -169,6 +180,28 @@ final class LogRepairManager implements AutoCloseable {
                         () -> rebuildLog(id, leaderEpoch, plan, remote), executor);
             }
         };
+    }
+
+    private void closeForSalvage(TopicIdPartition id, int leaderEpoch) {
+        if (partitions.awaitLeaderEpoch(id, leaderEpoch).uncleanEpoch() > leaderEpoch) {
+            throw new IllegalStateException("the partition changed during the salvage");
+        }
+        if (partitions.find(id).orElse(null) instanceof LocalPartition open) {
+            var reason =
+                    "the partition is being salvaged; if 'weir topic salvage' was interrupted, run"
+                            + " it again";
+            LOG.atWarn().addKeyValue("partition", id).log("The replica is offline: {}", reason);
+            var _ =
+                    partitions.takeOffline(
+                            open,
+                            reason,
+                            () -> {
+                                quarantine.rejectNextOpen(id);
+                                partitions.markLost(id);
+                                open.log().close();
+                                return true;
+                            });
+        }
     }
 
     private ReplicaSalvage.Scan scanFiles(TopicIdPartition id) {
@@ -227,6 +260,8 @@ final class LogRepairManager implements AutoCloseable {
                             plan.endOffset(),
                             plan.lostRanges());
         } finally {
+            // After a failure, a log that was only closed for the salvage is usable again.
+            quarantine.allowOpen(id);
             partitions.reopenAsFollower(id);
         }
         var failure = partitions.find(id).flatMap(it -> it.status().offlineReason());

@@ -31,6 +31,9 @@ final class QuarantineManager {
     private final PartitionContext context;
     private final Set<TopicIdPartition> refilling = ConcurrentHashMap.newKeySet();
 
+    /// The logs that count as corrupt at their next open, because a salvage replaces them.
+    private final Set<TopicIdPartition> superseded = ConcurrentHashMap.newKeySet();
+
     QuarantineManager(LogDirectory directory, PartitionContext context) {
         this.directory = directory;
         this.context = context;
@@ -68,6 +71,13 @@ final class QuarantineManager {
 
     private LocalPartition openLocal(
             ReplicaAssignmentChange.Assigned next, RecoveryMode mode, long highWatermark) {
+        if (superseded.remove(next.id())) {
+            throw new LogException.CorruptLogException(
+                    directory.path().resolve(next.id().directoryName()),
+                    0,
+                    "a copy of the salvaged log",
+                    "a log from before the salvage");
+        }
         var nowMs = context.clocks().wallMs().getAsLong();
         var log = PartitionLog.open(directory, next.id(), next.logConfig(), mode, nowMs);
         for (var finding : log.recoveryReport().findings()) {
@@ -100,6 +110,17 @@ final class QuarantineManager {
             }
         }
         partition.setRefilling(refilling.contains(partition.id()));
+    }
+
+    /// Makes the next [#open] treat the log as corrupt. A salvage can drop records that this log
+    /// has, such as those of a transaction whose outcome is lost, so the log must not continue.
+    void rejectNextOpen(TopicIdPartition id) {
+        superseded.add(id);
+    }
+
+    /// Reverts [#rejectNextOpen].
+    void allowOpen(TopicIdPartition id) {
+        superseded.remove(id);
     }
 
     /// Records that the log was rebuilt from all intact data, including the quarantined files.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc.admin;
 
+import dev.weir.api.internal.v1.CheckReplicaResponse;
 import dev.weir.api.internal.v1.EstimateDeletionRequest;
 import dev.weir.api.internal.v1.EstimateDeletionResponse;
 import dev.weir.api.internal.v1.ListTimestampsRequest;
@@ -23,6 +24,8 @@ import dev.weir.api.internal.v1.ReportRequest;
 import dev.weir.api.internal.v1.ReportResponse;
 import dev.weir.api.internal.v1.SalvagedPartition;
 import dev.weir.api.internal.v1.ScanReplicaResponse;
+import dev.weir.api.internal.v1.TakeReplicaOfflineRequest;
+import dev.weir.api.internal.v1.TakeReplicaOfflineResponse;
 import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
 import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
 import dev.weir.broker.admin.ElectionPreviewService;
@@ -141,6 +144,27 @@ public record InternalAdminGrpcHandler(
                                 request.getAllowDeletion(),
                                 caller),
                 NodeStorageCodec::orphans);
+    }
+
+    @Override
+    public void checkReplica(
+            SalvagedPartition request, StreamObserver<CheckReplicaResponse> observer) {
+        salvage(
+                request,
+                observer,
+                (replica, _) -> replica.isCorrupt(),
+                isCorrupt -> CheckReplicaResponse.newBuilder().setCorrupt(isCorrupt).build());
+    }
+
+    @Override
+    public void takeReplicaOffline(
+            TakeReplicaOfflineRequest request,
+            StreamObserver<TakeReplicaOfflineResponse> observer) {
+        salvage(
+                request.getPartition(),
+                observer,
+                (replica, _) -> replica.takeOffline(request.getLeaderEpoch()),
+                _ -> TakeReplicaOfflineResponse.getDefaultInstance());
     }
 
     @Override

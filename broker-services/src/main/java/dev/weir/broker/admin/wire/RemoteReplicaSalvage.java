@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin.wire;
 
+import dev.weir.api.internal.v1.CheckReplicaResponse;
 import dev.weir.api.internal.v1.ReadIntactRequest;
 import dev.weir.api.internal.v1.ReplicaSalvageServiceGrpc;
+import dev.weir.api.internal.v1.TakeReplicaOfflineRequest;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
@@ -26,6 +28,29 @@ public record RemoteReplicaSalvage(
     private static final long STEP_TIMEOUT_MS = TimeUnit.HOURS.toMillis(24);
 
     private static final long READ_TIMEOUT_MS = 60_000;
+
+    @Override
+    public CompletableFuture<Boolean> isCorrupt() {
+        var method = ReplicaSalvageServiceGrpc.getCheckReplicaMethod();
+        return peers.call(
+                nodeId,
+                within(READ_TIMEOUT_MS),
+                method,
+                SalvageCodec.partition(id),
+                CheckReplicaResponse::getCorrupt);
+    }
+
+    @Override
+    public CompletableFuture<Void> takeOffline(int leaderEpoch) {
+        var request =
+                TakeReplicaOfflineRequest.newBuilder()
+                        .setPartition(SalvageCodec.partition(id))
+                        .setLeaderEpoch(leaderEpoch)
+                        .build();
+        var method = ReplicaSalvageServiceGrpc.getTakeReplicaOfflineMethod();
+        return peers.call(nodeId, within(STEP_TIMEOUT_MS), method, request, Function.identity())
+                .thenAccept(_ -> {});
+    }
 
     @Override
     public CompletableFuture<Scan> scan() {

@@ -67,4 +67,9 @@ public record PartitionFacts(
         var resolved = configs.forTopic(key, topic.topicId(), state().replicationFactor());
         return new EffectiveSetting(key.name(), resolved.value(), resolved.source());
     }
+
+    /// Returns whether the leader has reported corrupt data in its log.
+    boolean isLeaderCorrupt() {
+        return leader instanceof LeaderReport.Available available && available.isCorrupt();
+    }
 }

@@ -239,7 +239,12 @@ public final class PartitionFindings {
                         .withAdvice(
                                 "bring another replica back; if there is none, consumers can skip"
                                     + " the corrupt records by resuming at the offset given in the"
-                                    + " error");
+                                    + " error, or a salvage gives them up")
+                        .withCommand(
+                                "weir topic salvage "
+                                        + facts.topic().name()
+                                        + " --partition "
+                                        + facts.partition());
     }
 
     private static Finding highWatermarkNotReady(

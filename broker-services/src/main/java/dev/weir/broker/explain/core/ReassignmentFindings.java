@@ -31,8 +31,13 @@ public final class ReassignmentFindings {
     /// Returns why the reassignment of a partition is blocked, or empty if it is queued or running.
     ///
     /// @param id a partition that is being reassigned
-    public static Optional<Blocker> blocker(ClusterImage image, TopicIdPartition id) {
+    /// @param isLeaderCorrupt whether the leader has corrupt records. It stays the leader only if
+    ///   no in-sync replica is intact.
+    public static Optional<Blocker> blocker(
+            ClusterImage image, TopicIdPartition id, boolean isLeaderCorrupt) {
         return switch (ReassignmentStage.of(image, id)) {
+            case ReassignmentStage.CatchingUp _ when isLeaderCorrupt ->
+                    Optional.of(corruptLeader(image, id));
             case ReassignmentStage.Queued _,
                     ReassignmentStage.CatchingUp _,
                     ReassignmentStage.Ready _ ->
@@ -48,6 +53,15 @@ public final class ReassignmentFindings {
                     Optional.of(targetUnavailable(image, node));
             case ReassignmentStage.TooFewInSync _ -> Optional.of(tooFewInSync(image, id));
         };
+    }
+
+    private static Blocker corruptLeader(ClusterImage image, TopicIdPartition id) {
+        int leader = image.topics().partition(id).orElseThrow().leader().orElseThrow();
+        return new Blocker(
+                List.of(leader),
+                "the leader, node " + leader + ", has corrupt records that cannot be copied",
+                "start any replica that is down, so that they are repaired; otherwise give them up"
+                        + " with 'weir topic salvage TOPIC'");
     }
 
     private static Blocker targetUnavailable(ClusterImage image, int node) {
@@ -102,7 +116,7 @@ public final class ReassignmentFindings {
                         + FindingText.nodes(
                                 receiving.isEmpty() ? state.targetReplicas() : receiving)
                         + progress(facts, receiving);
-        var blocker = blocker(facts.image(), id);
+        var blocker = blocker(facts.image(), id, facts.isLeaderCorrupt());
         if (blocker.isPresent()) {
             return Finding.of(
                             FindingCode.REASSIGNMENT_BLOCKED,

@@ -138,6 +138,13 @@ final class ReplicaFindings {
         if (replica.leaderMissingOffset().isPresent()) {
             return ahead(facts, node, replica.leaderMissingOffset().getAsLong());
         }
+        if (facts.isLeaderCorrupt()) {
+            // The leader ends the session at the corrupt batch, which looks like a network fault.
+            return nodeFinding(
+                    FindingCode.REPLICA_CATCHING_UP,
+                    node,
+                    "is not in sync, and cannot copy the leader's corrupt records");
+        }
         if (!replica.hasSession()) {
             return nodeFinding(
                             FindingCode.REPLICA_WITHOUT_SESSION,

@@ -18,10 +18,13 @@ import java.util.List;
 /// @param blocked the number of partitions whose reassignment is blocked
 record BlockedReassignmentFindings(int blocked, List<ClusterFinding> findings) {
 
-    static BlockedReassignmentFindings of(ClusterImage image, Visibility visibility) {
+    static BlockedReassignmentFindings of(ClusterFacts facts) {
+        var image = facts.image();
+        var visibility = facts.visibility();
         var byCause = new LinkedHashMap<ReassignmentFindings.Blocker, List<TopicIdPartition>>();
         for (var id : image.topics().reassigning()) {
-            ReassignmentFindings.blocker(image, id)
+            var led = facts.clusterStatus().partitions().get(id);
+            ReassignmentFindings.blocker(image, id, led != null && led.isCorrupt())
                     .ifPresent(
                             blocker ->
                                     byCause.computeIfAbsent(blocker, _ -> new ArrayList<>())

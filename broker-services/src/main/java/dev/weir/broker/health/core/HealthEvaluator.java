@@ -69,7 +69,7 @@ public final class HealthEvaluator {
         isMetadataCurrent =
                 quorum.isPresent() && facts.image().offset() >= quorum.get().metadataOffset();
         partitions = UnhealthyPartitionFindings.of(facts, quorum.isPresent());
-        reassignments = BlockedReassignmentFindings.of(facts.image(), facts.visibility());
+        reassignments = BlockedReassignmentFindings.of(facts);
         groups = LaggingGroups.of(facts);
         layout =
                 isMetadataCurrent

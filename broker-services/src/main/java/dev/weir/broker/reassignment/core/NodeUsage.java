@@ -24,5 +24,7 @@ public record NodeUsage(List<Disk> disks, Map<TopicIdPartition, Replica> replica
     ///
     /// @param bytesPerSecond the write rate over the last minute
     /// @param isDiskFull whether an append was recently rejected for lack of space
-    public record Replica(long sizeBytes, long bytesPerSecond, boolean isDiskFull) {}
+    /// @param isCorrupt whether some of the stored data is known to be corrupt
+    public record Replica(
+            long sizeBytes, long bytesPerSecond, boolean isDiskFull, boolean isCorrupt) {}
 }

@@ -155,6 +155,12 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
 
     private static Condition catchingUp(
             ClusterUsage usage, TopicIdPartition id, List<Integer> nodes) {
+        int leader = usage.state(id).leader().orElseThrow();
+        if (usage.replica(id, leader).filter(NodeUsage.Replica::isCorrupt).isPresent()) {
+            return new Condition(
+                    State.BLOCKED,
+                    "a repair of corrupt records on node " + leader + ", or 'weir topic salvage'");
+        }
         var full =
                 nodes.stream()
                         .filter(

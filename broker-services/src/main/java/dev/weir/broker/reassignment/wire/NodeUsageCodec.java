@@ -51,7 +51,8 @@ public final class NodeUsageCodec {
                                         .setPartition(id.partition())
                                         .setSizeBytes(replica.sizeBytes())
                                         .setBytesPerSecond(replica.bytesPerSecond())
-                                        .setDiskFull(replica.isDiskFull()));
+                                        .setDiskFull(replica.isDiskFull())
+                                        .setCorrupt(replica.isCorrupt()));
         return response.build();
     }
 
@@ -64,7 +65,8 @@ public final class NodeUsageCodec {
                     new NodeUsage.Replica(
                             replica.getSizeBytes(),
                             replica.getBytesPerSecond(),
-                            replica.getDiskFull()));
+                            replica.getDiskFull(),
+                            replica.getCorrupt()));
         }
         var disks = new ArrayList<NodeUsage.Disk>();
         for (var disk : response.getDirectoriesList()) {

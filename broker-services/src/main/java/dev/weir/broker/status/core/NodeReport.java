@@ -74,6 +74,7 @@ public record NodeReport(
     /// @param startOffset the log start offset, inclusive
     /// @param endOffset the high watermark, exclusive
     /// @param lastStableOffset the end of the offsets that count as lag, exclusive
+    /// @param isCorrupt whether some of the stored data is known to be corrupt
     public record LedPartition(
             TopicIdPartition id,
             long sizeBytes,
@@ -81,7 +82,8 @@ public record NodeReport(
             OptionalLong lastWriteMs,
             long startOffset,
             long endOffset,
-            long lastStableOffset) {}
+            long lastStableOffset,
+            boolean isCorrupt) {}
 
     /// A consumer group as reported by its coordinator.
     ///

@@ -139,7 +139,8 @@ public final class NodeStatusCodec {
                             .setBytesPerSecond(led.bytesPerSecond())
                             .setStartOffset(led.startOffset())
                             .setEndOffset(led.endOffset())
-                            .setLastStableOffset(led.lastStableOffset());
+                            .setLastStableOffset(led.lastStableOffset())
+                            .setCorrupt(led.isCorrupt());
             led.lastWriteMs().ifPresent(partition::setLastWriteMs);
             message.addPartitions(partition);
         }
@@ -229,7 +230,8 @@ public final class NodeStatusCodec {
                 message.getEndOffset(),
                 message.hasLastStableOffset()
                         ? message.getLastStableOffset()
-                        : message.getEndOffset());
+                        : message.getEndOffset(),
+                message.getCorrupt());
     }
 
     private static GroupReport group(CoordinatedGroup message) {

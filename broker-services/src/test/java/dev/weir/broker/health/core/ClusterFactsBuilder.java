@@ -94,6 +94,7 @@ final class ClusterFactsBuilder {
     boolean isControllerActive = true;
     long controllerAheadBy;
     boolean hasKafkaGateway;
+    boolean isLeaderCorrupt;
     Visibility visibility = Visibility.ALL;
     OptionalInt partitionLeader = OptionalInt.of(1);
     List<Integer> replicas = IDS;
@@ -227,7 +228,14 @@ final class ClusterFactsBuilder {
         var view = new ControllerView(1, image.offset() + controllerAheadBy, voters);
         var led =
                 new LedPartition(
-                        PARTITION, 0, 0, OptionalLong.of(lastWriteMs), 0, END_OFFSET, END_OFFSET);
+                        PARTITION,
+                        0,
+                        0,
+                        OptionalLong.of(lastWriteMs),
+                        0,
+                        END_OFFSET,
+                        END_OFFSET,
+                        isLeaderCorrupt);
         var disk = new Directory("/data", 100_000_000_000L, node.freeBytes);
         return new NodeReport(
                 id,

@@ -89,6 +89,16 @@ class ReassignmentHealthTest {
     }
 
     @Test
+    void reportsReassignmentFromCorruptLeaderAsBlocked() {
+        reassignFrom3To4();
+        cluster.isLeaderCorrupt = true;
+
+        assertThat(finding(HealthCode.REASSIGNMENTS_BLOCKED).detail())
+                .startsWith("The leader, node 1, has corrupt records")
+                .contains("weir topic salvage");
+    }
+
+    @Test
     void reportsReassignmentWithoutLeaderAsBlocked() {
         reassignFrom3To4();
         cluster.partitionLeader = OptionalInt.empty();

@@ -186,7 +186,7 @@ final class ClusterModel {
                 Stream.concat(state(id).replicas().stream(), nodes(target).stream())
                         .distinct()
                         .toList();
-        partialCopies.put(id, new NodeUsage.Replica(copiedBytes, 0, isDiskFull));
+        partialCopies.put(id, new NodeUsage.Replica(copiedBytes, 0, isDiskFull, false));
         return update(
                 id,
                 state(id).toBuilder()
@@ -232,7 +232,8 @@ final class ClusterModel {
         sizes.forEach(
                 (id, size) -> {
                     var complete =
-                            new NodeUsage.Replica(size, writeRates.getOrDefault(id, 0L), false);
+                            new NodeUsage.Replica(
+                                    size, writeRates.getOrDefault(id, 0L), false, false);
                     var state = state(id);
                     for (int node : state.replicas()) {
                         replicas.computeIfAbsent(node, _ -> new HashMap<>())

@@ -36,7 +36,8 @@ class GroupLagTest {
     private void setLogBounds(int number, long start, long end) {
         ends.put(
                 partition(number),
-                new LedPartition(partition(number), 0, 0, OptionalLong.empty(), start, end, end));
+                new LedPartition(
+                        partition(number), 0, 0, OptionalLong.empty(), start, end, end, false));
     }
 
     private void committed(int number, long offset) {

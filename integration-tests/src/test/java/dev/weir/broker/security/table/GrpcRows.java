@@ -344,6 +344,8 @@ record GrpcRows(SecretTopicCluster cluster) {
                         "QuorumRoleService/PrepareVoter",
                         "QuorumRoleService/RefreshRole",
                         "ReplicationService/Replicate",
+                        "ReplicaSalvageService/CheckReplica",
+                        "ReplicaSalvageService/TakeReplicaOffline",
                         "ReplicaSalvageService/ScanReplica",
                         "ReplicaSalvageService/ReadIntact",
                         "ReplicaSalvageService/RebuildReplica",

@@ -50,7 +50,7 @@ final class ReassignmentScheduler {
 
     private List<MetadataRecord> schedule() {
         var topics = context.image().topics();
-        topics.reassigning().forEach(id -> countIncoming(topics.partition(id).orElseThrow()));
+        topics.reassigning().forEach(id -> countIncoming(id, topics.partition(id).orElseThrow()));
         var records = new ArrayList<MetadataRecord>();
         for (var id : topics.reassigning()) {
             if (records.size() >= ControllerCommand.AlterReassignments.MAX_PARTITIONS) {
@@ -69,10 +69,14 @@ final class ReassignmentScheduler {
         return records;
     }
 
-    /// A partition without a leader copies nothing, so it must not hold up the others.
-    private void countIncoming(PartitionState state) {
+    /// A partition without a leader, or with a corrupt one, cannot be copied, so it must not hold
+    /// up the others.
+    private void countIncoming(TopicIdPartition id, PartitionState state) {
+        if (state.leader().isEmpty() || context.isCorrupt(id, state.leader().getAsInt())) {
+            return;
+        }
         for (var node : state.addedReplicas()) {
-            if (state.leader().isPresent() && !state.isr().contains(node)) {
+            if (!state.isr().contains(node)) {
                 incoming.merge(node, 1, Integer::sum);
             }
         }

@@ -77,8 +77,12 @@ final class RequestedElection {
     }
 
     /// Elects the salvaged replica. If it is still reported as lost, it leads as soon as that
-    /// report is withdrawn.
+    /// report is withdrawn. If it was elected as soon as its log was open, the loss is still
+    /// recorded.
     private static Optional<PartitionState> salvaged(PartitionState state, int node) {
+        if (state.isLedBy(node) && state.uncleanEpoch() < state.leaderEpoch()) {
+            return Optional.of(PartitionTransitions.withUncleanLeader(state, state.leader()));
+        }
         return state.leader().isEmpty() && state.replicas().contains(node)
                 ? Optional.of(PartitionTransitions.electUnclean(state, node))
                 : Optional.empty();

@@ -168,6 +168,22 @@ class FaultyReplicaTrackerTest {
         }
     }
 
+    @Test
+    void recordsSalvageAsUncleanIfTheRebuiltReplicaAlreadyLeads() {
+        var context = faulty(ReplicaFault.LOST, partition(3, List.of(1), List.of()), 2);
+        var salvaged =
+                new ControllerCommand.ElectLeaders(
+                        new TreeSet<>(List.of(P0)),
+                        ControllerCommand.ElectionKind.UNCLEAN,
+                        OptionalInt.of(1));
+
+        var decision = (ControllerDecision.Accept) RequestedElection.decide(salvaged, context);
+
+        var state = context.image().with(decision.records()).topics().partition(P0).orElseThrow();
+        assertThat(state.leader()).hasValue(1);
+        assertThat(state.uncleanEpoch()).isEqualTo(state.leaderEpoch());
+    }
+
     private static AlterPartition joining(int node) {
         return new AlterPartition(
                 P0,

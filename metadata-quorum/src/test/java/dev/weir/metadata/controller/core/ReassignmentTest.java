@@ -293,6 +293,20 @@ class ReassignmentTest {
     }
 
     @Test
+    void partitionWithACorruptLeaderDoesNotHoldUpOtherReassignments() {
+        for (var index = 1; index < 6; index++) {
+            var state = partition(3, List.of(1, 2, 3), List.of());
+            image = image.with(List.of(new PartitionCreated(TOPIC, index, state)));
+        }
+        for (var index = 0; index < 6; index++) {
+            apply(decide(new TopicIdPartition(TOPIC, index), 1, 2, 4));
+        }
+
+        assertThat(ReassignmentScheduler.nextBatch(allLive(image))).isEmpty();
+        assertThat(ReassignmentScheduler.nextBatch(withFault(1, ReplicaFault.DAMAGED))).hasSize(1);
+    }
+
+    @Test
     void deletingATopicEndsItsReassignments() {
         reassign(1, 2, 4);
 
