@@ -589,6 +589,20 @@ public final class PartitionLog implements AutoCloseable {
         return () -> log.restore(lost);
     }
 
+    /// Rejects a log that has just been opened if it ends below an offset that it is known to have
+    /// reached. The log is then closed, and fails every later recovery too, until it is salvaged.
+    /// Blocks on disk I/O.
+    ///
+    /// @throws LogException.CorruptLogException if the log ends below `offset`
+    public void requireEndOffset(long offset) {
+        long endOffset = logEndOffset();
+        if (endOffset < offset) {
+            close();
+            directory.raiseRecoveryPoint(partition, offset);
+            throw LogException.CorruptLogException.missingSegment(path, endOffset, offset);
+        }
+    }
+
     /// Returns the error that failed the log permanently, if any. Thread-safe.
     public Optional<LogException> failure() {
         return lifecycle.failure();

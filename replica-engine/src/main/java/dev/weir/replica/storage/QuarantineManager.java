@@ -9,6 +9,7 @@ import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.recovery.QuarantinePolicy;
+import dev.weir.replica.recovery.SoleReplicaLossPolicy;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 
@@ -94,6 +95,10 @@ final class QuarantineManager {
                             mode,
                             log.logStartOffset(),
                             log.logEndOffset());
+        }
+        if (SoleReplicaLossPolicy.mustReachHighWatermark(
+                next.assignment(), context.identity().nodeId(), next.config().durability(), mode)) {
+            log.requireEndOffset(highWatermark);
         }
         return new LocalPartition(log, highWatermark, context);
     }

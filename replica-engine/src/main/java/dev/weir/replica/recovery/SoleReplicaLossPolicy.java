@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.recovery;
+
+import dev.weir.log.recovery.RecoveryMode;
+import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.PartitionAssignment;
+
+/// Decides whether the only replica of a partition must stay offline until it is salvaged, because
+/// it is known to have lost acknowledged records. If it continued, new records would get their
+/// offsets.
+public final class SoleReplicaLossPolicy {
+
+    private SoleReplicaLossPolicy() {}
+
+    /// Returns whether the recovered log must reach its checkpointed high watermark. With
+    /// durability `fsync`, every record below that offset was flushed, so a shorter log proves a
+    /// loss. A replica that another one can refill needs no salvage.
+    ///
+    /// @param mode differs from `KEEP_ALL` after the loss of the journal or an I/O error
+    public static boolean mustReachHighWatermark(
+            PartitionAssignment assignment, int nodeId, Durability durability, RecoveryMode mode) {
+        return mode != RecoveryMode.KEEP_ALL
+                && durability == Durability.FSYNC
+                && !assignment.fsyncUnconfirmed()
+                && assignment.replicationFactor() == 1
+                && !QuarantinePolicy.mayQuarantine(assignment, nodeId);
+    }
+}
