@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import static dev.weir.testkit.Await.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+
+import dev.weir.broker.TestCluster;
+import dev.weir.client.ProducerConfig;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
+import dev.weir.client.TopicDescription;
+import dev.weir.client.TopicPartition;
+import dev.weir.client.WeirClient;
+import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.disk.RealDisk;
+import dev.weir.log.journal.JournalFile;
+import dev.weir.log.salvage.SalvagePlan;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+
+/// Tests what an operator sees and can do when a replica of the topic `t` is outdated, is corrupt
+/// or has lost its journal.
+@Tag("long")
+class DamagedReplicaTest {
+    @TempDir private Path directory;
+    private ClusterOperator operator;
+    private TestCluster cluster;
+
+    /// Starts one voter, and observers for the other nodes.
+    private void start(int nodes) {
+        operator = ClusterOperator.ofEmptyCluster(directory);
+        cluster = operator.cluster();
+        operator.configureStatically(1, nodes);
+        var ids = IntStream.rangeClosed(1, nodes).toArray();
+        for (int id : ids) {
+            operator.set(id, "log.retention.check.interval.ms", "200");
+        }
+        cluster.start(ids);
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    @Test
+    void oldVolumeDoesNotBringADeletedKeyBack() throws IOException {
+        start(2);
+        run(
+                "topic create t --replica-assignment 1:2 --config cleanup.policy=compact"
+                        + " --config delete.retention.ms=1 --config max.compaction.lag.ms=1000"
+                        + " --config min.insync.replicas=1");
+        send("keep", "kept".getBytes(UTF_8));
+        send("gone", "secret".getBytes(UTF_8));
+        cluster.stop(2);
+        var oldVolume = Files.move(operator.dataDir(2), directory.resolve("old"));
+        cluster.start(2);
+        send("gone", null);
+        await().until(
+                        () -> {
+                            send("other", "value".getBytes(UTF_8));
+                            return !keys().contains("gone");
+                        });
+
+        operator.loseDisk(2);
+        Files.move(oldVolume, operator.dataDir(2));
+        cluster.start(2);
+        await().until(() -> state().isr().size() == 2);
+        run("cluster reassign t --partition 0 --to 2 --wait");
+
+        assertThat(keys()).containsOnly("keep", "other");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ';',
+            value = {"2; 1", "2:3; 1,2"})
+    void salvageOfCorruptRecordsLetsABlockedReassignmentComplete(String replicas, String target)
+            throws IOException {
+        start(replicas.length() == 1 ? 2 : 3);
+        run("topic create t --config segment.bytes=1048576 --replica-assignment " + replicas);
+        var value = new byte[100_000];
+        new Random(1).nextBytes(value);
+        IntStream.range(0, 35).forEach(_ -> send("key", value));
+        var nodes = state().replicas().stream().mapToInt(id -> id).toArray();
+        cluster.stop(nodes);
+        for (int node : nodes) {
+            var segment = segments(node).get(1);
+            var bytes = Files.readAllBytes(segment);
+            bytes[550_000] ^= 1;
+            Files.write(segment, bytes);
+        }
+        cluster.start(nodes);
+        await().until(() -> state().isr().size() == nodes.length);
+
+        run("cluster reassign t --partition 0 --to " + target);
+        awaitOutput("cluster reassignments", "a repair of corrupt records");
+        awaitOutput("cluster health", "The reassignment of t-0 is blocked");
+        assertThat(
+                        awaitOutput(
+                                "explain partition t 0",
+                                "has corrupt records that cannot be copied"))
+                .doesNotContain("cannot reach");
+        awaitOutput("topic salvage t", "lost: offsets 15 to 15");
+        assertThat(state().leader()).as("after a preview").isPresent();
+
+        assertThat(run("topic salvage t --execute"))
+                .contains("was salvaged", "lost: offsets 15 to 15");
+
+        run("cluster reassignments --wait --timeout 30s");
+        assertThat(send("key", value)).isEqualTo(35);
+        assertThat(keys()).hasSize(35);
+        operator.awaitHealthy();
+    }
+
+    @Test
+    void runningNodeReplacesADeletedJournal() throws IOException {
+        start(1);
+        run("topic create t --partitions 1");
+        var journal = operator.dataDir(1).resolve(JournalFile.NAME);
+        var checkpoint = journal.resolveSibling(JournalFile.CHECKPOINT_NAME);
+        await().until(() -> send("key", new byte[1]) > 0 && Files.exists(checkpoint));
+
+        Files.delete(journal);
+
+        await().until(() -> send("key", new byte[1]) > 0 && Files.exists(journal));
+    }
+
+    @Test
+    void soleReplicaThatLostRecordsWithItsJournalWaitsForASalvage() throws IOException {
+        start(1);
+        run("topic create t --partitions 1");
+        send("key", new byte[1]);
+        cluster.stop(1);
+        var log = segments(1).getFirst().getParent();
+        var recoveryPoints = operator.dataDir(1).resolve("recovery-point-offset-checkpoint");
+        var flushed = Files.createDirectory(directory.resolve("flushed"));
+        for (var file : list(log)) {
+            Files.copy(file, flushed.resolve(file.getFileName()));
+        }
+        var flushedPoints = Files.copy(recoveryPoints, directory.resolve("points"));
+        cluster.start(1);
+        assertThat(send("key", new byte[1])).isEqualTo(1);
+        cluster.stop(1);
+        // This is what a power loss leaves if the second record was only in a deleted journal.
+        Files.move(log, directory.resolve("unflushed"));
+        Files.move(flushed, log);
+        Files.move(flushedPoints, recoveryPoints, REPLACE_EXISTING);
+        LogDirectoryIdentity.recordJournal(new RealDisk(), operator.dataDir(1), 7);
+
+        cluster.start(1);
+        awaitOutput("topic salvage t", "lost: offsets 1 to 1");
+        assertThat(state().leader()).isEmpty();
+
+        run("topic salvage t --execute");
+        assertThat(send("key", new byte[1])).isEqualTo(2 + SalvagePlan.END_MARGIN);
+    }
+
+    private String run(String line) {
+        return operator.run(line).succeeded();
+    }
+
+    private String awaitOutput(String line, String text) {
+        return CliRunResult.await(() -> operator.run(line), out -> out.contains(text));
+    }
+
+    /// Returns the offset of the record.
+    private long send(String key, byte[] value) {
+        try (var client = WeirClient.connect(cluster.bootstrap());
+                var producer = client.producer(ProducerConfig.DEFAULT)) {
+            return producer.send(ProducerRecord.of("t", key.getBytes(UTF_8), value))
+                    .join()
+                    .offset();
+        }
+    }
+
+    /// Returns the key of every record that the leader serves.
+    private List<String> keys() {
+        var partition = new TopicPartition("t", 0);
+        var keys = new ArrayList<String>();
+        try (var client = WeirClient.connect(cluster.bootstrap());
+                var reader = client.reader(ReaderConfig.DEFAULT)) {
+            long end = reader.offsetFor(partition, StartPosition.LATEST);
+            reader.assign(partition, StartPosition.at(0));
+            await().until(
+                            () -> {
+                                for (var each : reader.poll(Duration.ofMillis(100))) {
+                                    keys.add(new String(each.record().keyBytes(), UTF_8));
+                                }
+                                return reader.position(partition).orElse(0) >= end;
+                            });
+        }
+        return keys;
+    }
+
+    private TopicDescription.Partition state() {
+        try (var client = WeirClient.connect(cluster.bootstrap())) {
+            return client.admin().describeTopic("t").partitions().getFirst();
+        }
+    }
+
+    /// Returns the segments of the node's only partition that has records.
+    private List<Path> segments(int node) throws IOException {
+        try (var files = Files.walk(operator.dataDir(node), 2)) {
+            return files.filter(file -> file.toString().endsWith(".log")).sorted().toList();
+        }
+    }
+
+    private static List<Path> list(Path path) throws IOException {
+        try (var files = Files.list(path)) {
+            return files.toList();
+        }
+    }
+}

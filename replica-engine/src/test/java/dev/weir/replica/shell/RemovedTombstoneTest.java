@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.shell;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.log.LogConfig;
+import dev.weir.log.RetentionPolicy;
+import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.sim.CrashPolicy;
+import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.ReplicationLane;
+
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Tests that a deleted key does not survive on node 3 if the leader has removed its tombstone. The
+/// key's record is in the first segment of the log, and the tombstone in a later one.
+class RemovedTombstoneTest {
+    private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(3);
+    private SimulatedDisk oldVolume = new SimulatedDisk();
+    private long tombstoneOffset;
+    private int keys;
+
+    @BeforeEach
+    void writeAndDeleteKey() {
+        cluster.logConfig =
+                new LogConfig(
+                        1_000,
+                        1_000_000_000L,
+                        4_096,
+                        true,
+                        RetentionPolicy.FOREVER,
+                        new CompactionConfig(true, 0, 0, CompactionConfig.NO_MAX_LAG, 1 << 16));
+        cluster.elect(1, 1, 2, 3);
+        cluster.settle();
+        put("gone", "secret");
+        oldVolume = cluster.node(3).disk.crashed(CrashPolicy.all());
+        fill(100);
+        tombstoneOffset = cluster.leader().log.logEndOffset();
+        put("gone", null);
+        fill(20);
+    }
+
+    private void put(String key, @Nullable String value) {
+        cluster.leader().produce(key, TestBatches.keyed(key, value), Acks.ALL);
+        cluster.settle();
+    }
+
+    private void fill(int records) {
+        for (int i = 0; i < records; i++) {
+            put("key-" + keys++, "value");
+        }
+    }
+
+    /// The first pass removes the record, and the second one the tombstone.
+    private void removeTombstone(int... nodeIds) {
+        for (int pass = 0; pass < 2; pass++) {
+            fill(pass * 200);
+            for (int nodeId : nodeIds) {
+                var log = cluster.node(nodeId).log;
+                var task =
+                        log.beginCompaction(
+                                        log.durableEndOffset(),
+                                        TestBatches.WALL_MS,
+                                        true,
+                                        () -> true,
+                                        _ -> {})
+                                .orElseThrow();
+                do {
+                    task.run();
+                } while (log.complete(task));
+            }
+        }
+        assertThat(cluster.node(nodeIds[0]).log.purgeOffset()).isEqualTo(tombstoneOffset + 1);
+    }
+
+    /// Gives node 3 an empty disk, and pauses its copy from node 1 before the tombstone.
+    private void startCopy() {
+        cluster.start(3, new SimulatedDisk());
+        cluster.elect(1, 1, 2);
+        cluster.leader().readersHeld = true;
+        cluster.advanceTime(200);
+        cluster.leader().readers.remove().run();
+        cluster.setWritable(1, 3, ReplicationLane.CATCHING_UP, false);
+        cluster.leader().readersHeld = false;
+        cluster.settle();
+        assertThat(cluster.node(3).log.logEndOffset()).isBetween(1L, tombstoneOffset - 1);
+    }
+
+    private void assertCopyCompletesWithoutTheKey() {
+        cluster.heal();
+        cluster.advanceTime(3_000);
+        assertThat(cluster.isr).contains(3);
+        assertThat(cluster.node(3).records())
+                .doesNotContain("secret")
+                .isEqualTo(cluster.leader().records());
+        assertThat(cluster.node(3).log.purgeOffset()).isEqualTo(tombstoneOffset + 1);
+    }
+
+    @Test
+    void oldVolumeThatIsStillInTheIsrIsCopiedAgain() {
+        removeTombstone(1);
+
+        cluster.start(3, oldVolume);
+        assertThat(cluster.node(3).records()).containsExactly("secret");
+        cluster.elect(1, 1, 2, 3);
+
+        assertCopyCompletesWithoutTheKey();
+    }
+
+    @Test
+    void copyStartsAgainIfTheNextLeaderHasRemovedTheTombstone() {
+        removeTombstone(2);
+        startCopy();
+        assertThat(cluster.node(3).records()).contains("secret");
+
+        cluster.elect(2, 1, 2);
+
+        assertCopyCompletesWithoutTheKey();
+    }
+
+    @Test
+    void copyStartsAgainIfItsLeaderRemovesTheTombstoneMeanwhile() {
+        startCopy();
+        assertThat(cluster.node(3).records()).contains("secret");
+
+        removeTombstone(1);
+
+        assertCopyCompletesWithoutTheKey();
+    }
+
+    @Test
+    void copyContinuesAfterARestartWithAnotherLeaderThatHasRemovedTheSameTombstones() {
+        removeTombstone(1, 2);
+        startCopy();
+        cluster.delivered.clear();
+
+        cluster.start(3, cluster.node(3).disk.crashed(CrashPolicy.all()));
+        cluster.elect(2, 1, 2);
+
+        assertCopyCompletesWithoutTheKey();
+        assertThat(cluster.delivered).noneMatch(ReplicaMessage.Reset.class::isInstance);
+    }
+}
