@@ -16,10 +16,10 @@ public final class SoleReplicaLossPolicy {
     /// durability `fsync`, every record below that offset was flushed, so a shorter log proves a
     /// loss. A replica that another one can refill needs no salvage.
     ///
-    /// @param mode differs from `KEEP_ALL` after the loss of the journal or an I/O error
+    /// @param mode `KEEP_VALID_PREFIX` after the loss of the journal or an I/O error
     public static boolean mustReachHighWatermark(
             PartitionAssignment assignment, int nodeId, Durability durability, RecoveryMode mode) {
-        return mode != RecoveryMode.KEEP_ALL
+        return mode == RecoveryMode.KEEP_VALID_PREFIX
                 && durability == Durability.FSYNC
                 && !assignment.fsyncUnconfirmed()
                 && assignment.replicationFactor() == 1
