@@ -3,6 +3,8 @@ package dev.weir.cli;
 
 import dev.weir.cli.backup.BackupCreator;
 import dev.weir.cli.backup.BackupDirectory;
+import dev.weir.cli.backup.CreateOptions;
+import dev.weir.cli.backup.core.BackupShortfall;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.ConfigUnit;
@@ -10,6 +12,9 @@ import dev.weir.metadata.config.ConfigUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+
+import java.util.List;
+import java.util.Set;
 
 /// The `weir backup create` command, which creates a backup or brings it up to date.
 @Command(
@@ -20,14 +25,18 @@ import picocli.CommandLine.Option;
                 + " quotas. It does not back up passwords.",
             "If the directory holds a backup of this cluster, only new records are added, and"
                 + " records that the cluster has deleted are dropped. The command can be stopped or"
-                + " killed at any time: the previous backup stays intact, and the next run resumes."
+                + " killed at any time: the previous backup stays intact, and the next run"
+                + " resumes.",
+            "If a partition is offline or corrupt, the command saves everything else, records what"
+                    + " is missing, and exits with 1."
         },
         footer = {
             "",
             "Examples:",
             "  weir backup create /backups/weir",
             "  weir backup create /backups/orders --topic orders --topic 'audit-*'",
-            "  weir backup create /backups/weir --exclude 'tmp-*' --prune"
+            "  weir backup create /backups/weir --exclude 'tmp-*' --prune",
+            "  weir backup create /backups/weir --discard orders@3"
         })
 final class BackupCreateCommand extends ClientCommand {
     @Mixin private BackupOptions options = new BackupOptions();
@@ -35,26 +44,43 @@ final class BackupCreateCommand extends ClientCommand {
     @Option(
             names = "--prune",
             description =
-                    "Remove the former versions of the selected topics, which the backup keeps when"
-                        + " a topic is deleted or diverges. A version that becomes former in this"
-                        + " run is kept.")
+                    "Remove the former versions of the selected topics that an earlier run found"
+                            + " deleted. Versions with records that the cluster has lost are kept.")
     private boolean prunes;
+
+    @Option(
+            names = "--discard",
+            paramLabel = "VERSION",
+            description =
+                    "Remove a former version, such as orders@3, or a topic that this run does not"
+                            + " select. The backup may have the only copy of its records. May be"
+                            + " repeated.")
+    private List<String> discarded = List.of();
 
     @Override
     void run(WeirClient client) {
         BackupCreator.Result result;
+        BackupShortfall shortfall;
         try (var directory = BackupDirectory.openForWriting(options.directory());
                 var progress = new BackupProgressPrinter(err())) {
             result =
                     new BackupCreator(client, directory, options.retryTimeout(), progress)
-                            .run(options.filter(), prunes, options.skipsSecurity());
+                            .run(
+                                    new CreateOptions(
+                                            options.filter(),
+                                            prunes,
+                                            Set.copyOf(discarded),
+                                            options.skipsSecurity()));
+            shortfall = BackupShortfall.of(result.manifest());
+            shortfall.describe().forEach(progress::onWarning);
         }
         var manifest = result.manifest();
         long topics = manifest.topics().stream().filter(each -> !each.isFormer()).count();
         long sizeBytes = manifest.topics().stream().mapToLong(TopicBackup::sizeBytes).sum();
         if (isJsonOutput()) {
             out().println(
-                            SecurityBackupText.json(manifest.security())
+                            BackupShortfallText.addTo(
+                                            SecurityBackupText.json(manifest.security()), shortfall)
                                     .put("run", manifest.run())
                                     .put("topics", topics)
                                     .put("formerTopics", manifest.topics().size() - topics)
@@ -64,13 +90,15 @@ final class BackupCreateCommand extends ClientCommand {
         } else {
             SecurityBackupText.print(out(), manifest.security());
             out().println(
-                            "backup complete (run: %d, topics: %d, groups: %d, size: %s, copied in this run: %s)"
+                            "backup %s (run: %d, topics: %d, groups: %d, size: %s, copied in this run: %s)"
                                     .formatted(
+                                            shortfall.status(),
                                             manifest.run(),
                                             topics,
                                             manifest.groups().size(),
                                             ConfigUnit.BYTES.format(sizeBytes),
                                             ConfigUnit.BYTES.format(result.copiedBytes())));
         }
+        BackupShortfallText.failIfIncomplete(shortfall);
     }
 }

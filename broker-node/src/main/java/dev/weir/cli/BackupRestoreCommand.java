@@ -17,6 +17,8 @@ import picocli.CommandLine.Option;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 
 /// The `weir backup restore` command, which writes a backup into a cluster.
@@ -36,7 +38,9 @@ import java.util.TreeMap;
             "  weir backup restore /backups/weir --bootstrap new-1:9400 --dry-run",
             "  weir backup restore /backups/weir --bootstrap new-1:9400",
             "  weir backup restore /backups/weir --replication-factor 1 --config retention.ms=-1",
-            "  weir backup restore /backups/weir --topic orders@3     a deleted topic, as of run 3"
+            "  weir backup restore /backups/weir --topic orders@3     a deleted topic, as of run 3",
+            "  weir backup restore /backups/weir --topic orders@3 --as orders-lost",
+            "  weir backup restore /backups/weir --allow-incomplete"
         })
 final class BackupRestoreCommand extends ClientCommand {
     @Mixin private BackupOptions options = new BackupOptions();
@@ -60,6 +64,29 @@ final class BackupRestoreCommand extends ClientCommand {
             description = "Run all checks and show what would be restored, but change nothing.")
     private boolean isDryRun;
 
+    @Option(
+            names = "--allow-incomplete",
+            description =
+                    "Restore even if the backup lacks records of offline or corrupt partitions, or"
+                            + " group offsets.")
+    private boolean allowsIncomplete;
+
+    @Option(
+            names = "--as",
+            paramLabel = "NAME",
+            description =
+                    "Restore the topic that --topic selects under this name, without its group"
+                            + " offsets.")
+    private @Nullable String newName;
+
+    @Option(
+            names = "--settings-of",
+            paramLabel = "RUN",
+            description =
+                    "Restore the ACLs, quotas and blocked users of an earlier run instead of the"
+                            + " last one, and add its groups. 'weir backup verify' lists the runs.")
+    private @Nullable Integer settingsRun;
+
     @Override
     void run(WeirClient client) {
         if (replicationFactor != null && replicationFactor < 1) {
@@ -73,7 +100,10 @@ final class BackupRestoreCommand extends ClientCommand {
                         replicationFactor == null ? 0 : replicationFactor,
                         configs,
                         options.retryTimeout(),
-                        options.skipsSecurity());
+                        options.skipsSecurity(),
+                        allowsIncomplete,
+                        Optional.ofNullable(newName),
+                        settingsRun == null ? OptionalInt.empty() : OptionalInt.of(settingsRun));
         RestorePlan plan;
         long writtenBytes;
         try (var directory = BackupDirectory.openForReading(options.directory());
@@ -88,7 +118,9 @@ final class BackupRestoreCommand extends ClientCommand {
         }
         if (isJsonOutput()) {
             out().println(
-                            SecurityBackupText.json(plan.security())
+                            BackupShortfallText.addTo(
+                                            SecurityBackupText.json(plan.security()),
+                                            plan.shortfall())
                                     .put("dryRun", isDryRun)
                                     .put(
                                             "topics",
@@ -101,8 +133,11 @@ final class BackupRestoreCommand extends ClientCommand {
             err().println("dry run: nothing was restored");
         } else {
             out().println(
-                            "restore complete (topics: %d, groups: %d, records: %,d)"
+                            "%s (topics: %d, groups: %d, records: %,d)"
                                     .formatted(
+                                            plan.shortfall().isIncomplete()
+                                                    ? "restored an incomplete backup"
+                                                    : "restore complete",
                                             plan.topics().size(),
                                             plan.groups().size(),
                                             plan.topics().stream()

@@ -3,8 +3,11 @@ package dev.weir.cli;
 
 import dev.weir.cli.backup.BackupDirectory;
 import dev.weir.cli.backup.BackupVerifier;
+import dev.weir.cli.backup.FormerSettings;
 import dev.weir.cli.backup.VerifiedTopic;
 import dev.weir.cli.backup.core.BackupManifest;
+import dev.weir.cli.backup.core.BackupShortfall;
+import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.metadata.config.ConfigUnit;
 
 import picocli.CommandLine.Command;
@@ -26,7 +29,8 @@ import java.util.concurrent.Callable;
         mixinStandardHelpOptions = true,
         description =
                 "Reads a whole backup, checks all checksums, and lists its topics. It needs no"
-                        + " cluster. The exit code is 0 if the backup is intact, and 1 otherwise.",
+                    + " cluster. The exit code is 0 if the backup is intact, and 1 if it is damaged"
+                    + " or incomplete.",
         footer = {
             "",
             "Examples:",
@@ -47,15 +51,22 @@ final class BackupVerifyCommand implements Callable<Integer> {
     public Integer call() {
         BackupManifest manifest;
         List<VerifiedTopic> topics;
+        List<Integer> settingsRuns;
+        BackupShortfall shortfall;
         try (var directory = BackupDirectory.openForReading(path);
                 var progress = new BackupProgressPrinter(spec.commandLine().getErr())) {
             manifest = directory.requireManifest();
             topics = new BackupVerifier(directory, progress).verify(manifest.topics());
+            settingsRuns = List.copyOf(new FormerSettings(directory).runs());
+            shortfall = BackupShortfall.of(manifest);
+            shortfall.describe().forEach(progress::onWarning);
         }
         var out = spec.commandLine().getOut();
         if (output.isJson()) {
             out.println(
-                    SecurityBackupText.json(manifest.security())
+                    BackupShortfallText.addTo(
+                                    SecurityBackupText.json(manifest.security()), shortfall)
+                            .put("formerSettings", settingsRuns)
                             .put("clusterId", manifest.clusterId())
                             .put("run", manifest.run())
                             .put("createdAtMs", manifest.createdAtMs())
@@ -63,14 +74,19 @@ final class BackupVerifyCommand implements Callable<Integer> {
                                     "topics",
                                     topics.stream().map(BackupVerifyCommand::json).toList()));
         } else {
-            print(out, manifest, topics);
+            print(out, manifest, topics, settingsRuns, shortfall);
         }
         out.flush();
+        BackupShortfallText.failIfIncomplete(shortfall);
         return 0;
     }
 
     private static void print(
-            PrintWriter out, BackupManifest manifest, List<VerifiedTopic> topics) {
+            PrintWriter out,
+            BackupManifest manifest,
+            List<VerifiedTopic> topics,
+            List<Integer> settingsRuns,
+            BackupShortfall shortfall) {
         var table =
                 new TextTable(
                         "TOPIC", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE", "GROUPS", "AS OF");
@@ -87,9 +103,25 @@ final class BackupVerifyCommand implements Callable<Integer> {
         }
         table.print(out);
         SecurityBackupText.print(out, manifest.security());
+        topics.stream()
+                .map(VerifiedTopic::topic)
+                .filter(TopicBackup::isDiverged)
+                .forEach(
+                        each ->
+                                out.println(
+                                        each.label()
+                                                + " has records that the cluster may have lost"));
+        if (!settingsRuns.isEmpty()) {
+            out.println("runs with former ACLs, quotas or groups: " + settingsRuns);
+        }
+        var status = shortfall.status();
         out.println(
-                "the backup is intact (cluster: %s, run: %d, groups: %d)"
-                        .formatted(manifest.clusterId(), manifest.run(), manifest.groups().size()));
+                "the backup is %s (cluster: %s, run: %d, groups: %d)"
+                        .formatted(
+                                status.equals("complete") ? "intact" : status,
+                                manifest.clusterId(),
+                                manifest.run(),
+                                manifest.groups().size()));
     }
 
     private static JsonBuilder json(VerifiedTopic verified) {
@@ -107,6 +139,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
         return JsonBuilder.object()
                 .put("name", topic.label())
                 .put("former", topic.isFormer())
+                .put("diverged", topic.isDiverged())
                 .put("capturedAtMs", topic.capturedAtMs())
                 .put("replicationFactor", topic.replicationFactor())
                 .put("records", verified.records())

@@ -80,6 +80,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -437,6 +439,7 @@ class BackupCommandTest {
         assertThat(dump(to, "table"))
                 .noneMatch(line -> line.contains("'k7'"))
                 .containsAll(dump(from, "table"));
+        assertThat(verify().succeeded()).doesNotContain("table@");
     }
 
     @Test
@@ -505,6 +508,21 @@ class BackupCommandTest {
     }
 
     @Test
+    void recordsThatAreDeletedDuringRunDoNotMakeItIncomplete() throws Exception {
+        var first = topic("trimmed", 1, Map.of("segment.bytes", "1048576"));
+        fill("trimmed", 0, 80, 100_000);
+
+        var result =
+                createWhile(
+                        "trimmed",
+                        () -> source.admin().deleteRecords(Map.of(first, StartPosition.at(75))));
+
+        assertThat(result.succeeded()).startsWith("backup complete");
+        restore("").succeeded();
+        assertRestored("trimmed");
+    }
+
+    @Test
     void topicThatIsDeletedDuringRunIsLeftOut() throws Exception {
         topic("vanishing", 1, Map.of());
         fill("vanishing", 0, 60, 100_000);
@@ -537,9 +555,10 @@ class BackupCommandTest {
         assertRefused(() -> restore(""), "missing");
         restore("--exclude damaged").succeeded();
         Files.write(
-                backup.resolve("backup.manifest"), ChecksummedFrame.encode("BKUP", 4, new byte[1]));
-        assertRefused(() -> restore(""), "has backup format 4");
-        assertRefused(() -> create("--topic damaged*"), "has backup format 4");
+                backup.resolve("backup.manifest"),
+                ChecksummedFrame.encode("BKUP", 99, new byte[1]));
+        assertRefused(() -> restore(""), "has backup format 99");
+        assertRefused(() -> create("--topic damaged*"), "has backup format 99");
     }
 
     @Test
@@ -728,7 +747,10 @@ class BackupCommandTest {
                                     0,
                                     Map.of(),
                                     Duration.ofSeconds(30),
-                                    false),
+                                    false,
+                                    false,
+                                    Optional.empty(),
+                                    OptionalInt.empty()),
                             new BackupProgressPrinter(new PrintWriter(new StringWriter())));
             restorer.restore(restorer.plan());
         }

@@ -181,6 +181,7 @@ class BackupFailoverTest {
         assertThat(second.err())
                 .contains(
                         "unclean-0 has diverged from the backup before offset 20", "as unclean@1");
+        CliRunResult.of(create + " --prune").succeeded();
         for (var version : Map.of("unclean", current, "unclean@1", lost).entrySet()) {
             cluster.deleteTopic("unclean");
             cluster.awaitMetadataSync();

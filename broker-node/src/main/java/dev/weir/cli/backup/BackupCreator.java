@@ -2,16 +2,17 @@
 package dev.weir.cli.backup;
 
 import dev.weir.cli.backup.core.BackupManifest;
+import dev.weir.cli.backup.core.FormerVersion;
+import dev.weir.cli.backup.core.GroupOffsetSelector;
+import dev.weir.cli.backup.core.GroupOffsetSelector.Reading;
 import dev.weir.cli.backup.core.PartitionBackup;
 import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.copy.CommittedOffset;
-import dev.weir.cli.copy.GroupOffsets;
 import dev.weir.cli.copy.TopicFilter;
 import dev.weir.client.Admin;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
-import dev.weir.client.GroupListing;
 import dev.weir.client.ReplicaUsage;
 import dev.weir.client.TopicListing;
 import dev.weir.client.WeirClient;
@@ -22,13 +23,12 @@ import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -36,9 +36,10 @@ import java.util.stream.Stream;
 
 /// One run of `weir backup create`, which brings a backup directory up to date with a cluster.
 ///
-/// It reads the group offsets first, then the partitions' end offsets, and then the records. The
-/// backup therefore has every record that a group had consumed, and every record that the group's
-/// application had produced from those. Not thread-safe.
+/// It reads the group offsets first, then the partitions' end offsets, and then the records.
+/// [GroupOffsetSelector] stores the offsets only if the backup has every record that the groups'
+/// applications had produced by then, and [BackupPruner] decides what the backup drops. Not
+/// thread-safe.
 public final class BackupCreator {
     private static final long CHECKPOINT_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -59,11 +60,6 @@ public final class BackupCreator {
                     ConfigKeys.TIMESTAMP_TYPE.name(),
                     ConfigKeys.MAX_MESSAGE_BYTES.name());
 
-    /// How long a run waits for the transactions that are open at its start, unless the retry
-    /// timeout is shorter.
-    private static final long MAX_TRANSACTION_WAIT_NS = 10_000_000_000L;
-
-    private final long retryTimeoutNs;
     private final WeirClient client;
     private final Admin admin;
     private final BackupDirectory directory;
@@ -71,9 +67,11 @@ public final class BackupCreator {
     private final ClusterRetrier retrier;
     private final long startedAtMs = System.currentTimeMillis();
 
-    /// The tasks of each selected topic, by topic ID and then by partition. A topic is removed if
-    /// it is deleted during the run.
-    private final Map<String, List<PartitionBackupTask>> tasks = new ConcurrentHashMap<>();
+    private final TopicDeletionCheck deletions;
+    private final PartitionCopier copier;
+
+    /// The selected topics, by ID.
+    private final Map<String, TopicCopy> copies = new HashMap<>();
 
     private long nextCheckpointNs = System.nanoTime();
 
@@ -82,6 +80,38 @@ public final class BackupCreator {
     /// @param manifest the contents of the backup after the run
     /// @param copiedBytes the size of the batches that the run read from the cluster
     public record Result(BackupManifest manifest, long copiedBytes) {}
+
+    /// The tasks of one topic.
+    ///
+    /// @param earlier the version that they continue, with the same number of partitions
+    private record TopicCopy(TopicBackup earlier, List<PartitionBackupTask> tasks) {
+        /// Returns the topic with the records that are flushed so far.
+        TopicBackup progress() {
+            return tasks.getFirst()
+                    .topic()
+                    .withPartitions(tasks.stream().map(PartitionBackupTask::state).toList());
+        }
+
+        /// Returns the versions from which the cluster has diverged, oldest first.
+        List<TopicBackup> diverged() {
+            var states = tasks.stream().map(PartitionBackupTask::divergedStates).toList();
+            var versions = new ArrayList<TopicBackup>();
+            int count = states.stream().mapToInt(List::size).max().orElse(0);
+            for (int version = 0; version < count; version++) {
+                var partitions = new ArrayList<>(earlier.partitions());
+                for (int i = 0; i < states.size(); i++) {
+                    if (version < states.get(i).size()) {
+                        partitions.set(i, states.get(i).get(version));
+                    }
+                }
+                versions.add(
+                        earlier.withPartitions(partitions)
+                                .withGroups(earlier.groups())
+                                .asFormer(new FormerVersion(FormerVersion.Cause.DIVERGED, 1)));
+            }
+            return versions;
+        }
+    }
 
     /// Prepares a run.
     ///
@@ -96,17 +126,16 @@ public final class BackupCreator {
         this.admin = client.admin();
         this.directory = directory;
         this.listener = listener;
-        this.retryTimeoutNs = TimeUnit.NANOSECONDS.convert(retryTimeout);
+        this.deletions = new TopicDeletionCheck(admin);
+        this.copier = new PartitionCopier(admin, deletions, retryTimeout, listener);
         this.retrier = new ClusterRetrier(retryTimeout, listener);
     }
 
-    /// Runs the backup. It is durable on return.
+    /// Runs the backup. It is durable on return, and records what the cluster could not serve.
     ///
-    /// @param prunes whether to drop the former versions of the selected topics
-    /// @param skipsSecurity whether to leave the backup's ACLs and quotas as they are
     /// @throws BackupException if the run fails; the previous backup is then intact, and the next
     ///   run resumes
-    public Result run(TopicFilter filter, boolean prunes, boolean skipsSecurity) {
+    public Result run(CreateOptions options) {
         var clusterId = admin.serverInfo().clusterId();
         var previous = directory.manifest().orElse(BackupManifest.empty(clusterId));
         var resumed =
@@ -125,34 +154,166 @@ public final class BackupCreator {
                     "%s holds a backup of cluster %s, but this is cluster %s: specify another directory"
                             .formatted(directory.root(), resumed.clusterId(), clusterId));
         }
-        var security = readSecurity(skipsSecurity);
-        createTasks(select(filter, previous), previous, resumed);
-        var groups = readGroupOffsets(previous);
+        requireDiscardable(previous, options);
+        var security = readSecurity(options.skipsSecurity());
+        // A topic that is created while the offsets are read may already have their output.
+        var listedBefore = listTopics();
+        var groups = new GroupOffsetReader(admin, retrier, listener);
+        groups.read(previous);
+        var listed = listTopics();
+        var unfinished = withGroupsOf(previous, resumed);
+        createTasks(select(listed, options.filter(), previous), previous, unfinished);
         var groupConfigs = readGroupConfigs();
         directory.begin(previous, resumed);
-        copy(resumed);
+        copy(unfinished);
 
-        var topics = progress().stream().map(topic -> withGroups(topic, groups)).toList();
-        var manifest =
-                previous.updatedBy(
-                        new BackupManifest(
-                                clusterId,
-                                resumed.run(),
-                                startedAtMs,
-                                topics,
-                                groupConfigs,
-                                security),
-                        filter,
-                        prunes);
-        directory.commit(manifest);
-        for (var topic : manifest.topics()) {
-            if (topic.isFormer() && !previous.topics().contains(topic)) {
+        var selection = selectOffsets(previous, options, groups.result(listedBefore, listed));
+        for (var topic : progress()) {
+            if (groups.isBeingRestored(topic.name())) {
                 listener.onWarning(
-                        "topic %s was deleted or has diverged: the backup keeps its last state as %s until you use --prune"
-                                .formatted(topic.name(), topic.label()));
+                        "topic %s is being restored, so its records and configuration are incomplete"
+                                .formatted(topic.name()));
             }
         }
-        return new Result(manifest, copiedBytes());
+        var result =
+                new BackupManifest(
+                        clusterId,
+                        resumed.run(),
+                        startedAtMs,
+                        selection.topics(),
+                        groupConfigs,
+                        security == null ? previous.security() : security,
+                        selection.held());
+        var uncommitted = new ArrayList<>(diverged(unfinished));
+        unfinished.currentTopics().stream()
+                .filter(each -> options.filter().test(each.name()) && isDeleted(each))
+                .forEach(uncommitted::add);
+        var pruner =
+                new BackupPruner(
+                        directory,
+                        listener,
+                        this::isDeleted,
+                        name -> options.prunes() && options.filter().test(name),
+                        options.discarded());
+        return new Result(pruner.commit(previous, uncommitted, result), copiedBytes());
+    }
+
+    private static void requireDiscardable(BackupManifest previous, CreateOptions options) {
+        for (var label : options.discarded()) {
+            var version =
+                    previous.topics().stream()
+                            .filter(each -> each.label().equals(label))
+                            .findFirst();
+            if (version.isEmpty()) {
+                throw new BackupException(
+                        "cannot discard %s: the backup has no such version; 'weir backup verify' lists them"
+                                .formatted(label));
+            }
+            if (!version.get().isFormer() && options.filter().test(label)) {
+                throw new BackupException(
+                        "cannot discard %s: this run backs it up; add --exclude %s"
+                                .formatted(label, label));
+            }
+        }
+    }
+
+    /// Returns a checkpoint whose topics have the group offsets of the last completed run.
+    private static BackupManifest withGroupsOf(BackupManifest previous, BackupManifest checkpoint) {
+        var committed = previous.latestById();
+        return checkpoint.withTopics(
+                checkpoint.topics().stream()
+                        .map(
+                                each ->
+                                        each.isFormer()
+                                                ? each
+                                                : each.withGroups(
+                                                        committed
+                                                                .getOrDefault(each.id(), each)
+                                                                .groups()))
+                        .toList());
+    }
+
+    private boolean isDeleted(TopicBackup topic) {
+        if (copies.containsKey(topic.id())) {
+            return copier.isDeleted(topic);
+        }
+        return retrier.call(
+                "describe topic " + topic.name(),
+                () -> deletions.isDeleted(topic.name(), topic.id()));
+    }
+
+    /// Returns all current versions after the run, with their group offsets.
+    private GroupOffsetSelector.Selection selectOffsets(
+            BackupManifest previous, CreateOptions options, Reading reading) {
+        var topics = new ArrayList<>(progress());
+        var deletedIds = new HashSet<String>();
+        var skipped = new ArrayList<String>();
+        for (var topic : previous.currentTopics()) {
+            if (copies.containsKey(topic.id()) || options.discarded().contains(topic.label())) {
+                continue;
+            }
+            if (!options.filter().test(topic.name())) {
+                topics.add(topic);
+                if (isDeleted(topic)) {
+                    deletedIds.add(topic.id());
+                } else {
+                    skipped.add(topic.name());
+                }
+            } else if (!isDeleted(topic)) {
+                topics.add(
+                        topic.withPartitions(
+                                topic.partitions().stream()
+                                        .map(
+                                                each ->
+                                                        each.unavailable(
+                                                                "this user may not describe the"
+                                                                        + " topic"))
+                                        .toList()));
+            }
+        }
+        var selection =
+                GroupOffsetSelector.select(
+                        previous, topics, deletedIds, reading, endOffsets(), startedAtMs);
+        if (selection.held() != null && !skipped.isEmpty()) {
+            listener.onWarning(
+                    "this run skipped %d topic(s) of the backup, such as %s, so the group offsets advance only after a run has copied them: to remove one from the backup, add --discard %s"
+                            .formatted(skipped.size(), skipped.getFirst(), skipped.getFirst()));
+        }
+        if (selection.held() == null && reading instanceof Reading.Succeeded(var offsets)) {
+            selection
+                    .topics()
+                    .forEach(
+                            topic ->
+                                    warnIfLowered(
+                                            topic, offsets.getOrDefault(topic.id(), Map.of())));
+        }
+        return selection;
+    }
+
+    private void warnIfLowered(TopicBackup topic, Map<String, Map<Integer, CommittedOffset>> read) {
+        topic.groups()
+                .forEach(
+                        (group, stored) -> {
+                            if (!read.getOrDefault(group, stored)
+                                    .entrySet()
+                                    .containsAll(stored.entrySet())) {
+                                listener.onWarning(
+                                        "group %s has committed offsets beyond the end of topic %s: the backup has the end offsets instead"
+                                                .formatted(group, topic.name()));
+                            }
+                        });
+    }
+
+    private Map<String, Map<Integer, Long>> endOffsets() {
+        var byTopic = new TreeMap<String, Map<Integer, Long>>();
+        for (var task : tasks()) {
+            task.capturedEndOffset()
+                    .ifPresent(
+                            end ->
+                                    byTopic.computeIfAbsent(task.topic().id(), _ -> new TreeMap<>())
+                                            .put(task.partition().partition(), end));
+        }
+        return byTopic;
     }
 
     private @Nullable SecurityBackup readSecurity(boolean isSkipped) {
@@ -167,8 +328,12 @@ public final class BackupCreator {
         return security;
     }
 
-    private List<TopicListing> select(TopicFilter filter, BackupManifest previous) {
-        var all = retrier.call("list the topics", () -> admin.listTopics(false));
+    private List<TopicListing> listTopics() {
+        return retrier.call("list the topics", () -> admin.listTopics(false));
+    }
+
+    private List<TopicListing> select(
+            List<TopicListing> all, TopicFilter filter, BackupManifest previous) {
         var known =
                 Stream.concat(
                                 all.stream().map(TopicListing::name),
@@ -186,34 +351,51 @@ public final class BackupCreator {
 
     private void createTasks(
             List<TopicListing> listings, BackupManifest previous, BackupManifest resumed) {
-        var latest = new HashMap<>(previous.latestById());
-        latest.putAll(resumed.latestById());
+        var committed = previous.latestById();
+        var latest = new HashMap<>(committed);
+        resumed.currentTopics().forEach(each -> latest.put(each.id(), each));
         for (var listing : listings) {
-            var partitions = new ArrayList<PartitionBackup>();
             var earlier = latest.get(listing.id());
-            for (int i = 0; i < listing.partitions(); i++) {
-                partitions.add(
-                        earlier != null && i < earlier.partitions().size()
-                                ? earlier.partitions().get(i)
-                                : PartitionBackup.empty(startedAtMs));
-                partitions.getLast().segments().forEach(directory::requirePresent);
-            }
-            Runnable addTopic = () -> addTasks(describe(listing, resumed.run(), partitions));
-            retrier.run(
-                    "describe topic " + listing.name(),
-                    () -> unlessDeleted(listing.id(), addTopic));
+            var partitions = partitions(earlier, listing.partitions());
+            partitions.forEach(each -> each.segments().forEach(directory::requirePresent));
+            Runnable addTopic =
+                    () -> {
+                        var topic = describe(listing, resumed.run(), partitions);
+                        addTasks(
+                                topic,
+                                earlier == null ? topic : earlier.withPartitions(partitions),
+                                partitions(committed.get(listing.id()), listing.partitions()));
+                    };
+            retrier.run("describe topic " + listing.name(), () -> unlessDeleted(listing, addTopic));
         }
     }
 
-    private void addTasks(TopicBackup topic) {
+    /// Returns the first `count` partitions of a version, and empty ones where it has none.
+    private List<PartitionBackup> partitions(@Nullable TopicBackup topic, int count) {
+        return IntStream.range(0, count)
+                .mapToObj(
+                        i ->
+                                topic != null && i < topic.partitions().size()
+                                        ? topic.partitions().get(i)
+                                        : PartitionBackup.empty(startedAtMs))
+                .toList();
+    }
+
+    private void addTasks(TopicBackup topic, TopicBackup earlier, List<PartitionBackup> committed) {
         var oversized = oversizedPartitions(topic);
         var added = new ArrayList<PartitionBackupTask>();
         for (int i = 0; i < topic.partitions().size(); i++) {
             added.add(
                     new PartitionBackupTask(
-                            client, directory, listener, topic, i, oversized.contains(i)));
+                            client,
+                            directory,
+                            listener,
+                            topic,
+                            i,
+                            committed.get(i),
+                            oversized.contains(i)));
         }
-        tasks.put(topic.id(), added);
+        copies.put(topic.id(), new TopicCopy(earlier, added));
     }
 
     private TopicBackup describe(TopicListing listing, int run, List<PartitionBackup> partitions) {
@@ -261,33 +443,6 @@ public final class BackupCreator {
                 .collect(Collectors.toSet());
     }
 
-    /// Returns the committed offsets by topic name, group and partition.
-    private Map<String, Map<String, Map<Integer, CommittedOffset>>> readGroupOffsets(
-            BackupManifest previous) {
-        // A listing can miss a group whose coordinator is changing, so known groups are always
-        // read.
-        var names = new TreeSet<>(previous.groups());
-        retrier.call("list the groups", admin::listGroups).stream()
-                .map(GroupListing::groupId)
-                .forEach(names::add);
-        var source = new GroupOffsets(admin);
-        var byTopic = new HashMap<String, Map<String, Map<Integer, CommittedOffset>>>();
-        for (var group : names) {
-            retrier.call("read the offsets of group " + group, () -> source.committed(group))
-                    .forEach(
-                            (partition, committed) -> {
-                                // A Kafka client can commit a negative offset, which means that
-                                // there is none.
-                                if (committed.offset() >= 0) {
-                                    byTopic.computeIfAbsent(partition.topic(), _ -> new TreeMap<>())
-                                            .computeIfAbsent(group, _ -> new TreeMap<>())
-                                            .put(partition.partition(), committed);
-                                }
-                            });
-        }
-        return byTopic;
-    }
-
     private Map<String, Map<String, String>> readGroupConfigs() {
         var byGroup = new TreeMap<String, Map<String, String>>();
         var image =
@@ -304,57 +459,14 @@ public final class BackupCreator {
         return byGroup;
     }
 
-    private TopicBackup withGroups(
-            TopicBackup topic, Map<String, Map<String, Map<Integer, CommittedOffset>>> byTopic) {
-        var committed = new TreeMap<>(byTopic.getOrDefault(topic.name(), Map.of()));
-        if (committed.remove(RestoreMarkers.GROUP) != null) {
-            listener.onWarning(
-                    "topic %s is being restored, so its records and configuration are incomplete"
-                            .formatted(topic.name()));
-        }
-        // Partitions that were added during the run are left to the next one.
-        committed
-                .values()
-                .forEach(
-                        offsets ->
-                                offsets.keySet()
-                                        .removeIf(each -> each >= topic.partitions().size()));
-        committed.values().removeIf(Map::isEmpty);
-        var result = topic.withGroups(committed);
-        committed.forEach(
-                (group, offsets) -> {
-                    if (!offsets.equals(result.groups().get(group))) {
-                        listener.onWarning(
-                                "group %s has committed offsets beyond the end of topic %s: the backup has the end offsets instead"
-                                        .formatted(group, topic.name()));
-                    }
-                });
-        return result;
-    }
-
     private void copy(BackupManifest resumed) {
-        var all = tasks.values().stream().flatMap(List::stream).toList();
-        ParallelTasks.run(
-                all,
-                task -> runStep(task, task::captureEndOffset),
-                finished ->
-                        listener.onProgress(
-                                "reading end offsets: %,d of %,d partitions"
-                                        .formatted(finished, all.size())));
-        long transactionDeadlineNs =
-                System.nanoTime() + Math.min(MAX_TRANSACTION_WAIT_NS, retryTimeoutNs);
         try {
-            ParallelTasks.run(
-                    all,
-                    task -> runStep(task, () -> task.copy(transactionDeadlineNs)),
-                    finished -> {
+            copier.copy(
+                    tasks(),
+                    () -> {
                         if (System.nanoTime() - nextCheckpointNs >= 0) {
                             saveCheckpoint(resumed);
                         }
-                        listener.onProgress(
-                                "copied %,d MB, %,d of %,d partitions complete"
-                                        .formatted(
-                                                copiedBytes() / 1_000_000, finished, all.size()));
                     });
         } catch (BackupException e) {
             try {
@@ -366,41 +478,30 @@ public final class BackupCreator {
         }
     }
 
-    private void runStep(PartitionBackupTask task, Runnable step) {
-        var topicId = task.topic().id();
-        if (tasks.containsKey(topicId)) {
-            retrier.run(
-                    "back up " + task.partition(),
-                    task::copiedBytes,
-                    () -> unlessDeleted(topicId, step));
-        }
-    }
-
     /// Runs a step. If it fails because its topic has been deleted, leaves the topic out of this
     /// run.
-    private void unlessDeleted(String topicId, Runnable step) {
+    private void unlessDeleted(TopicListing topic, Runnable step) {
         try {
             step.run();
         } catch (ClientException.Rejected e) {
             if (!e.reason().startsWith("UNKNOWN_TOPIC")
-                    || admin.listTopics(false).stream()
-                            .anyMatch(each -> each.id().equals(topicId))) {
+                    || !deletions.isDeleted(topic.name(), topic.id())) {
                 throw e;
-            }
-            var removed = tasks.remove(topicId);
-            if (removed != null) {
-                listener.onWarning(
-                        "topic %s was deleted while it was being backed up"
-                                .formatted(removed.getFirst().topic().name()));
             }
         }
     }
 
     private void saveCheckpoint(BackupManifest resumed) {
         long startNs = System.nanoTime();
+        // In this order, a state that diverges meanwhile is in at least one of the two lists.
+        var topics = new ArrayList<>(progress());
+        topics.addAll(diverged(resumed));
+        resumed.currentTopics().stream()
+                .filter(each -> !copies.containsKey(each.id()) || copier.isDeleted(each))
+                .forEach(topics::add);
         directory.saveCheckpoint(
                 new BackupManifest(
-                        resumed.clusterId(), resumed.run(), startedAtMs, progress(), Map.of()));
+                        resumed.clusterId(), resumed.run(), startedAtMs, topics, Map.of()));
         long nowNs = System.nanoTime();
         nextCheckpointNs =
                 nowNs
@@ -411,22 +512,25 @@ public final class BackupCreator {
 
     /// Returns the selected topics with the records that are flushed so far.
     private List<TopicBackup> progress() {
-        return tasks.values().stream()
-                .map(
-                        each ->
-                                each.getFirst()
-                                        .topic()
-                                        .withPartitions(
-                                                each.stream()
-                                                        .map(PartitionBackupTask::state)
-                                                        .toList()))
+        return copies.values().stream()
+                .map(TopicCopy::progress)
+                .filter(each -> !copier.isDeleted(each))
                 .toList();
     }
 
+    /// Returns the versions from which an interrupted run or this one found the cluster diverged.
+    private List<TopicBackup> diverged(BackupManifest resumed) {
+        return Stream.concat(
+                        resumed.topics().stream().filter(TopicBackup::isFormer),
+                        copies.values().stream().flatMap(each -> each.diverged().stream()))
+                .toList();
+    }
+
+    private List<PartitionBackupTask> tasks() {
+        return copies.values().stream().flatMap(each -> each.tasks().stream()).toList();
+    }
+
     private long copiedBytes() {
-        return tasks.values().stream()
-                .flatMap(List::stream)
-                .mapToLong(PartitionBackupTask::copiedBytes)
-                .sum();
+        return tasks().stream().mapToLong(PartitionBackupTask::copiedBytes).sum();
     }
 }

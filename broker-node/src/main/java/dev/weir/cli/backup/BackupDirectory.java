@@ -20,17 +20,22 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.HashSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /// A locked backup directory. It holds the manifest of the last completed run, the checkpoint of an
 /// unfinished run, and the segment files that they refer to.
 ///
 /// Bytes that the manifest refers to are never changed, and the manifest is replaced atomically, so
-/// a crash at any time leaves the last completed backup intact. Not thread-safe, except for
-/// [#segmentPath].
+/// a crash at any time leaves the last completed backup intact. This is the only class that deletes
+/// or truncates files, and [BackupPruner] decides what the manifest refers to. Not thread-safe,
+/// except for the methods that access segments.
 public final class BackupDirectory implements AutoCloseable {
     private static final String MANIFEST = "backup.manifest";
     private static final String CHECKPOINT = "backup.checkpoint";
@@ -43,6 +48,9 @@ public final class BackupDirectory implements AutoCloseable {
 
     private final Path root;
     private final @Nullable FileChannel lock;
+
+    /// The longest part of each segment file that any version used when the run began.
+    private volatile Map<String, Long> usedBytes = Map.of();
 
     private BackupDirectory(Path root, @Nullable FileChannel lock) {
         this.root = root;
@@ -166,12 +174,18 @@ public final class BackupDirectory implements AutoCloseable {
     void begin(BackupManifest completed, BackupManifest checkpoint) {
         // The checkpoint comes first, because it marks the directory as a backup.
         write(CHECKPOINT, checkpoint);
+        var sizes = new HashMap<String, Long>();
+        for (var manifest : List.of(completed, checkpoint)) {
+            manifest.topics().stream()
+                    .flatMap(topic -> topic.partitions().stream())
+                    .flatMap(partition -> partition.segments().stream())
+                    .forEach(each -> sizes.merge(each.file(), each.sizeBytes(), Math::max));
+        }
+        usedBytes = sizes;
         try {
             // The root may have been created by the operator, with wider permissions.
             PrivateDirectories.create(root.resolve(SEGMENTS));
-            var used = new HashSet<>(completed.files());
-            used.addAll(checkpoint.files());
-            deleteSegmentsExcept(used);
+            deleteSegmentsExcept(sizes.keySet());
         } catch (IOException e) {
             throw BackupException.cannotWrite(root.resolve(SEGMENTS), e);
         }
@@ -220,6 +234,63 @@ public final class BackupDirectory implements AutoCloseable {
                 }
             }
         }
+    }
+
+    /// Returns whether a segment may be extended, because no version uses a longer part of its
+    /// file.
+    boolean isAppendable(BackupSegment segment) {
+        return usedBytes.getOrDefault(segment.file(), 0L) <= segment.sizeBytes();
+    }
+
+    /// Opens an appendable segment at its end, and discards the bytes that an interrupted run wrote
+    /// after it.
+    FileChannel openForAppending(BackupSegment segment) throws IOException {
+        if (!isAppendable(segment)) {
+            throw new IllegalStateException("another version uses more of " + segment);
+        }
+        var channel = FileChannel.open(segmentPath(segment.file()), WRITE);
+        try {
+            return channel.truncate(segment.sizeBytes()).position(segment.sizeBytes());
+        } catch (IOException e) {
+            channel.close();
+            throw e;
+        }
+    }
+
+    /// Durably saves [FormerSettings] of one kind.
+    void writeSettings(String kind, BackupManifest settings) {
+        write(settingsFile(kind, settings.run()), settings);
+    }
+
+    Optional<BackupManifest> readSettings(String kind, int run) {
+        return read(root.resolve(settingsFile(kind, run)));
+    }
+
+    /// Returns the runs that have [FormerSettings] of one kind, in ascending order.
+    List<Integer> settingsRuns(String kind) {
+        var pattern = Pattern.compile(kind + "-(\\d{1,9})\\.manifest");
+        try (var files = Files.list(root)) {
+            return files.map(each -> pattern.matcher(String.valueOf(each.getFileName())))
+                    .filter(Matcher::matches)
+                    .map(name -> Integer.valueOf(name.group(1)))
+                    .sorted()
+                    .toList();
+        } catch (IOException e) {
+            throw BackupException.cannotRead(root, e);
+        }
+    }
+
+    void deleteSettings(String kind, int run) {
+        var file = root.resolve(settingsFile(kind, run));
+        try {
+            var _ = Files.deleteIfExists(file);
+        } catch (IOException e) {
+            throw BackupException.cannotWrite(file, e);
+        }
+    }
+
+    private static String settingsFile(String kind, int run) {
+        return kind + "-" + run + ".manifest";
     }
 
     Path segmentPath(String file) {

@@ -64,14 +64,7 @@ final class BackupSegmentWriter implements AutoCloseable {
     static BackupSegmentWriter resume(BackupDirectory directory, BackupSegment segment) {
         var path = directory.segmentPath(segment.file());
         try {
-            var channel = FileChannel.open(path, WRITE);
-            try {
-                channel.truncate(segment.sizeBytes()).position(segment.sizeBytes());
-            } catch (IOException e) {
-                channel.close();
-                throw e;
-            }
-            return new BackupSegmentWriter(path, channel, segment);
+            return new BackupSegmentWriter(path, directory.openForAppending(segment), segment);
         } catch (IOException e) {
             throw BackupException.cannotWrite(path, e);
         }

@@ -5,7 +5,9 @@ import dev.weir.cli.copy.CopyErrors;
 import dev.weir.client.ClientException;
 
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -64,6 +66,39 @@ final class ClusterRetrier {
                         });
     }
 
+    /// Like [#run(String, LongSupplier, Runnable)], but returns the cluster's last error instead of
+    /// throwing it.
+    Optional<ClientException> tryRun(String operation, LongSupplier progress, Runnable attempt) {
+        var last = new AtomicReference<ClientException>();
+        try {
+            run(
+                    operation,
+                    progress,
+                    () -> {
+                        try {
+                            attempt.run();
+                        } catch (ClientException e) {
+                            last.set(e);
+                            throw e;
+                        }
+                    });
+            return Optional.empty();
+        } catch (BackupException e) {
+            // The attempt itself throws this exception if, for example, the disk is full.
+            if (e.getCause() instanceof ClientException cause
+                    && cause.equals(last.get())
+                    && !Thread.currentThread().isInterrupted()) {
+                return Optional.of(cause);
+            }
+            throw e;
+        }
+    }
+
+    /// Returns the message and the reason of an error.
+    static String describe(ClientException failure) {
+        return "%s (%s)".formatted(failure.getMessage(), failure.reason());
+    }
+
     private <T> T call(String operation, LongSupplier progress, Supplier<T> attempt) {
         long lastProgress = progress.getAsLong();
         long progressNs = System.nanoTime();
@@ -77,7 +112,7 @@ final class ClusterRetrier {
                     progressNs = System.nanoTime();
                     backoffNs = MIN_BACKOFF_NS;
                 }
-                var failure = "cannot %s: %s (%s)".formatted(operation, e.getMessage(), e.reason());
+                var failure = "cannot %s: %s".formatted(operation, describe(e));
                 if (CopyErrors.isPermanent(e)
                         || Thread.currentThread().isInterrupted()
                         || Duration.ofNanos(System.nanoTime() - progressNs).compareTo(timeout)

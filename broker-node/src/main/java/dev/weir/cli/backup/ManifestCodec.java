@@ -7,6 +7,8 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 
 import dev.weir.cli.backup.core.BackupManifest;
+import dev.weir.cli.backup.core.BackupShortfall;
+import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.log.checkpoint.ChecksummedFrame;
 import dev.weir.log.checkpoint.ChecksummedFrame.DecodeResult;
 
@@ -18,7 +20,11 @@ final class ManifestCodec {
     private static final String KIND = "BKUP";
 
     /// The format version of the whole backup, including its segment files.
-    private static final int VERSION = 3;
+    private static final int VERSION = 4;
+
+    /// The version of a backup that is not incomplete and has no diverged versions. Older releases
+    /// would restore any other backup as complete, or prune records that the cluster has lost.
+    private static final int VERSION_WITHOUT_SHORTFALL = 3;
 
     /// The version of a backup without blocked users and quotas for IP addresses.
     private static final int VERSION_WITHOUT_BLOCKS = 2;
@@ -38,12 +44,20 @@ final class ManifestCodec {
                     "the manifest would have %d bytes, and the limit is %d: back up the topics into several directories with --topic"
                             .formatted(json.length, ChecksummedFrame.MAX_PAYLOAD_BYTES));
         }
+        if (BackupShortfall.of(manifest, manifest.topics()).isIncomplete()
+                || manifest.topics().stream().anyMatch(TopicBackup::isDiverged)) {
+            return ChecksummedFrame.encode(KIND, VERSION, json);
+        }
         var security = manifest.security();
         if (security == null || security.isEmpty()) {
             return ChecksummedFrame.encode(KIND, VERSION_WITHOUT_SECURITY, json);
         }
         return ChecksummedFrame.encode(
-                KIND, security.hasBlocksOrAddresses() ? VERSION : VERSION_WITHOUT_BLOCKS, json);
+                KIND,
+                security.hasBlocksOrAddresses()
+                        ? VERSION_WITHOUT_SHORTFALL
+                        : VERSION_WITHOUT_BLOCKS,
+                json);
     }
 
     /// Decodes the contents of `file`.

@@ -5,6 +5,8 @@ import dev.weir.cli.copy.TopicFilter;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 
 /// The choices of the operator for a restore.
 ///
@@ -13,9 +15,15 @@ import java.util.Map;
 /// @param configs configuration values that replace those in the backup, for all selected topics
 /// @param retryTimeout how long the cluster may fail an operation before the restore fails
 /// @param skipsSecurity whether to leave out the ACLs and quotas
+/// @param allowsIncomplete whether to restore topics that lack records or group offsets
+/// @param newName the name under which the only selected topic is restored
+/// @param settingsRun the run whose [FormerSettings] are restored
 public record RestoreOptions(
         TopicFilter filter,
         int replicationFactor,
         Map<String, String> configs,
         Duration retryTimeout,
-        boolean skipsSecurity) {}
+        boolean skipsSecurity,
+        boolean allowsIncomplete,
+        Optional<String> newName,
+        OptionalInt settingsRun) {}

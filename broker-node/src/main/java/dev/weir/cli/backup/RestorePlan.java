@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
+import dev.weir.cli.backup.core.BackupShortfall;
 import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.metadata.config.ConfigKeys;
@@ -17,10 +18,12 @@ import java.util.TreeSet;
 /// @param topics sorted by name
 /// @param groupConfigs the configuration overrides to set, by group
 /// @param security the ACLs to add and the quotas to set
+/// @param shortfall what the backup of the topics lacks
 public record RestorePlan(
         List<Topic> topics,
         Map<String, Map<String, String>> groupConfigs,
-        SecurityBackup security) {
+        SecurityBackup security,
+        BackupShortfall shortfall) {
 
     /// The way in which a topic is restored.
     public enum Action {

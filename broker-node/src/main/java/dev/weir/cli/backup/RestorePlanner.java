@@ -3,6 +3,7 @@ package dev.weir.cli.backup;
 
 import dev.weir.cli.backup.RestorePlan.Action;
 import dev.weir.cli.backup.core.BackupManifest;
+import dev.weir.cli.backup.core.BackupShortfall;
 import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.client.Admin;
@@ -57,8 +58,10 @@ final class RestorePlanner {
 
     /// @throws BackupException if the backup is damaged, or cannot be restored into this cluster
     RestorePlan plan() {
-        var manifest = directory.requireManifest();
-        var verified = new BackupVerifier(directory, listener).verify(select(manifest));
+        var manifest = readManifest();
+        var selected = select(manifest);
+        var shortfall = checkShortfall(manifest, selected);
+        var verified = new BackupVerifier(directory, listener).verify(rename(selected));
         var topics = verified.stream().map(VerifiedTopic::topic).toList();
         var existing =
                 admin.listTopics(false).stream()
@@ -96,7 +99,47 @@ final class RestorePlanner {
         requireInactiveGroups(planned);
         RestoreSpaceCheck.requireSpace(
                 planned, retrier.call("read the free disk space", admin::describeNodes));
-        return new RestorePlan(planned, groupConfigs, planSecurity(manifest));
+        return new RestorePlan(planned, groupConfigs, planSecurity(manifest), shortfall);
+    }
+
+    private BackupManifest readManifest() {
+        var manifest = directory.requireManifest();
+        return options.settingsRun().isEmpty()
+                ? manifest
+                : new FormerSettings(directory).applyTo(manifest, options.settingsRun().getAsInt());
+    }
+
+    private BackupShortfall checkShortfall(BackupManifest manifest, List<TopicBackup> topics) {
+        var shortfall = BackupShortfall.of(manifest, topics);
+        if (shortfall.isIncomplete() && !options.allowsIncomplete()) {
+            shortfall.describe().forEach(listener::onWarning);
+            throw new BackupException(
+                    "the backup is incomplete, so nothing was restored: to restore what it has, add"
+                            + " --allow-incomplete");
+        }
+        warnings.addAll(shortfall.describe());
+        for (var topic : topics) {
+            if (topic.isFormer()
+                    && topics.stream()
+                            .anyMatch(
+                                    each -> each.run() > topic.run() && !each.groups().isEmpty())) {
+                warnings.add(
+                        "%s is older than the group offsets of the other topics, and may lack records that those groups have produced"
+                                .formatted(topic.label()));
+            }
+        }
+        return shortfall;
+    }
+
+    private List<TopicBackup> rename(List<TopicBackup> topics) {
+        var name = options.newName();
+        if (name.isEmpty()) {
+            return topics;
+        }
+        if (topics.size() != 1 || options.filter().included().isEmpty()) {
+            throw new BackupException("--as needs exactly one topic: select it with --topic");
+        }
+        return List.of(topics.getFirst().renamed(name.get()));
     }
 
     /// A restore of single topics leaves out ACLs and quotas, because it would bring back those

@@ -3,14 +3,12 @@ package dev.weir.cli.backup.core;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// The contents of a backup. The names of the components of this record, and of the records that it
@@ -23,13 +21,15 @@ import java.util.stream.Collectors;
 /// @param topics the current and former versions of the topics, sorted by name and run
 /// @param groupConfigs the configuration overrides of consumer groups, by group
 /// @param security the ACLs and quotas; null if no run has read them
+/// @param heldOffsets null if the group offsets are those that the last run read
 public record BackupManifest(
         String clusterId,
         int run,
         long createdAtMs,
         List<TopicBackup> topics,
         Map<String, Map<String, String>> groupConfigs,
-        @Nullable SecurityBackup security) {
+        @Nullable SecurityBackup security,
+        @Nullable HeldOffsets heldOffsets) {
     /// Creates a manifest without ACLs and quotas.
     public BackupManifest(
             String clusterId,
@@ -37,7 +37,7 @@ public record BackupManifest(
             long createdAtMs,
             List<TopicBackup> topics,
             Map<String, Map<String, String>> groupConfigs) {
-        this(clusterId, run, createdAtMs, topics, groupConfigs, null);
+        this(clusterId, run, createdAtMs, topics, groupConfigs, null, null);
     }
 
     public BackupManifest {
@@ -45,7 +45,8 @@ public record BackupManifest(
                 topics.stream()
                         .sorted(
                                 Comparator.comparing(TopicBackup::name)
-                                        .thenComparingInt(TopicBackup::run))
+                                        .thenComparingInt(TopicBackup::run)
+                                        .thenComparing(each -> !each.isFormer()))
                         .toList();
         groupConfigs = Collections.unmodifiableMap(new TreeMap<>(groupConfigs));
     }
@@ -77,34 +78,28 @@ public record BackupManifest(
                 .collect(Collectors.toSet());
     }
 
-    /// Returns the manifest that results from a run.
-    ///
-    /// A topic that the run did not select stays unchanged. A selected topic that is gone from the
-    /// cluster, or whose log has diverged, is kept as a former version, because the backup may hold
-    /// the only copy of its records.
-    ///
-    /// @param result the topics that the run copied, and the ACLs and quotas unless it skipped them
-    /// @param isSelected whether the run covered a topic name
-    /// @param prunes whether to drop the versions of the selected topics that were already former
-    ///   before the run
-    public BackupManifest updatedBy(
-            BackupManifest result, Predicate<String> isSelected, boolean prunes) {
-        var copied = result.latestById();
-        var all = new ArrayList<>(result.topics);
-        for (var old : topics) {
-            var next = copied.get(old.id());
-            if (!isSelected.test(old.name())) {
-                all.add(old);
-            } else if (!(prunes && old.isFormer()) && (next == null || !old.isContinuedBy(next))) {
-                all.add(old.asFormer());
-            }
-        }
+    /// Returns the versions that are not former ones.
+    public List<TopicBackup> currentTopics() {
+        return topics.stream().filter(each -> !each.isFormer()).toList();
+    }
+
+    /// Returns the start of the run that read the group offsets, in milliseconds since the Unix
+    /// epoch, or 0 if there is none.
+    public long groupOffsetsAtMs() {
+        return heldOffsets == null ? createdAtMs : heldOffsets.readAtMs();
+    }
+
+    /// Returns a copy with other topics.
+    public BackupManifest withTopics(List<TopicBackup> newTopics) {
         return new BackupManifest(
-                clusterId,
-                result.run,
-                result.createdAtMs,
-                all,
-                result.groupConfigs,
-                result.security == null ? security : result.security);
+                clusterId, run, createdAtMs, newTopics, groupConfigs, security, heldOffsets);
+    }
+
+    /// Returns a copy with another group configuration, and other ACLs and quotas.
+    public BackupManifest withSettings(
+            Map<String, Map<String, String>> newGroupConfigs,
+            @Nullable SecurityBackup newSecurity) {
+        return new BackupManifest(
+                clusterId, run, createdAtMs, topics, newGroupConfigs, newSecurity, heldOffsets);
     }
 }

@@ -4,7 +4,9 @@ package dev.weir.cli.backup.core;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /// The backed-up records of one partition.
 ///
@@ -15,19 +17,37 @@ import java.util.List;
 /// @param syncedAtMs the start of the last run that copied the partition to its end or, if there is
 ///   none, of the run that began to copy it; in milliseconds since the Unix epoch
 /// @param divergences how often the cluster's log was found to have diverged from the backup
+/// @param leaderEpoch the leader epoch in which all batches were read; null if there were several,
+///   or it is unknown
+/// @param missing the offsets that could not be copied, in order; null if there are none. No
+///   segment spans a missing range.
 public record PartitionBackup(
         long logStartOffset,
         long endOffset,
         List<BackupSegment> segments,
         @Nullable BatchFingerprint lastBatch,
         long syncedAtMs,
-        int divergences) {
+        int divergences,
+        @Nullable Integer leaderEpoch,
+        @Nullable List<MissingRange> missing) {
 
     /// The size below which a compacted partition is not copied again just to save space.
     private static final long MIN_RECOPY_BYTES = 1 << 20;
 
     public PartitionBackup {
         segments = List.copyOf(segments);
+        missing = missing == null || missing.isEmpty() ? null : List.copyOf(missing);
+    }
+
+    /// Creates a partition without missing ranges, whose leader epoch is unknown.
+    public PartitionBackup(
+            long logStartOffset,
+            long endOffset,
+            List<BackupSegment> segments,
+            @Nullable BatchFingerprint lastBatch,
+            long syncedAtMs,
+            int divergences) {
+        this(logStartOffset, endOffset, segments, lastBatch, syncedAtMs, divergences, null, null);
     }
 
     /// Returns a partition of which nothing is copied yet.
@@ -53,7 +73,9 @@ public record PartitionBackup(
                 kept,
                 kept.isEmpty() ? null : lastBatch,
                 syncedAtMs,
-                divergences);
+                divergences,
+                leaderEpoch,
+                without(0, offset));
     }
 
     /// Drops all records, so that the partition is copied again.
@@ -74,13 +96,139 @@ public record PartitionBackup(
         }
         all.add(segment);
         return new PartitionBackup(
-                logStartOffset, segment.endOffset(), all, newLastBatch, syncedAtMs, divergences);
+                logStartOffset,
+                segment.endOffset(),
+                all,
+                newLastBatch,
+                syncedAtMs,
+                divergences,
+                leaderEpoch,
+                missing);
     }
 
     /// Records that a run that started at `timeMs` has copied the partition to its end.
     public PartitionBackup syncedAt(long timeMs) {
         return new PartitionBackup(
-                logStartOffset, endOffset, segments, lastBatch, timeMs, divergences);
+                logStartOffset,
+                endOffset,
+                segments,
+                lastBatch,
+                timeMs,
+                divergences,
+                leaderEpoch,
+                missing);
+    }
+
+    /// Records the epoch of the leader from which the next batches are read.
+    public PartitionBackup readIn(int epoch) {
+        Integer common =
+                segments.isEmpty() || (leaderEpoch != null && leaderEpoch == epoch)
+                        ? Integer.valueOf(epoch)
+                        : null;
+        return new PartitionBackup(
+                logStartOffset,
+                endOffset,
+                segments,
+                lastBatch,
+                syncedAtMs,
+                divergences,
+                common,
+                missing);
+    }
+
+    /// Returns the offsets that could not be copied, in order.
+    public List<MissingRange> missingRanges() {
+        return missing == null ? List.of() : missing;
+    }
+
+    /// Returns the first offset that could not be copied, or `Long.MAX_VALUE` if there is none.
+    public long firstMissingOffset() {
+        return missing == null ? Long.MAX_VALUE : missing.getFirst().fromOffset();
+    }
+
+    /// Adds a missing range after all others, and merges adjacent corrupt batches.
+    public PartitionBackup lacking(MissingRange range) {
+        var all = new ArrayList<>(missingRanges());
+        if (!all.isEmpty()
+                && all.getLast().cause() == range.cause()
+                && all.getLast().limit() == range.fromOffset()) {
+            all.add(range.from(all.removeLast().fromOffset()));
+        } else {
+            all.add(range);
+        }
+        return with(segments, all);
+    }
+
+    /// Forgets the missing ranges after the last batch, which a run is about to read again.
+    public PartitionBackup withoutMissingTail() {
+        return with(segments, without(endOffset, Long.MAX_VALUE));
+    }
+
+    /// Records that everything after the last batch is missing.
+    ///
+    /// @param detail the cluster's error
+    public PartitionBackup unavailable(String detail) {
+        return withoutMissingTail()
+                .lacking(new MissingRange(endOffset, null, MissingRange.Cause.UNAVAILABLE, detail));
+    }
+
+    /// Records that the missing offsets from `fromOffset` (inclusive) to `toOffset` (exclusive)
+    /// have been read.
+    ///
+    /// @param segment their batches, or null if the cluster no longer has any
+    public PartitionBackup filled(long fromOffset, long toOffset, @Nullable BackupSegment segment) {
+        var all = new ArrayList<>(segments);
+        if (segment != null) {
+            all.add(segment);
+            all.sort(Comparator.comparingLong(BackupSegment::endOffset));
+        }
+        return with(all, without(fromOffset, toOffset));
+    }
+
+    private List<MissingRange> without(long fromOffset, long toOffset) {
+        var rest = new ArrayList<MissingRange>();
+        for (var range : missingRanges()) {
+            if (fromOffset == toOffset
+                    || range.limit() <= fromOffset
+                    || range.fromOffset() >= toOffset) {
+                rest.add(range);
+                continue;
+            }
+            if (range.fromOffset() < fromOffset) {
+                rest.add(range.upTo(fromOffset));
+            }
+            if (range.limit() > toOffset) {
+                rest.add(range.from(toOffset));
+            }
+        }
+        return rest;
+    }
+
+    private PartitionBackup with(List<BackupSegment> newSegments, List<MissingRange> newMissing) {
+        return new PartitionBackup(
+                logStartOffset,
+                endOffset,
+                newSegments,
+                lastBatch,
+                syncedAtMs,
+                divergences,
+                leaderEpoch,
+                newMissing);
+    }
+
+    /// Returns whether this is a later state of the same log that has all records of `old`, except
+    /// those below its log start offset.
+    public boolean hasRecordsOf(PartitionBackup old) {
+        var sizes =
+                segments.stream()
+                        .collect(Collectors.toMap(BackupSegment::file, BackupSegment::sizeBytes));
+        return old.segments.stream()
+                .allMatch(
+                        each ->
+                                divergences == old.divergences
+                                        && (each.endOffset() <= logStartOffset
+                                                || sizes.getOrDefault(each.file(), 0L)
+                                                        >= each.sizeBytes()));
     }
 
     /// Returns whether compaction may have removed a tombstone that this backup has not seen. If

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
 /// The ACLs, quotas and blocked users of a cluster. Passwords are not backed up.
 public record SecurityBackup(
@@ -47,6 +48,13 @@ public record SecurityBackup(
 
     public boolean isEmpty() {
         return acls.isEmpty() && quotas.isEmpty() && blockedUsers.isEmpty();
+    }
+
+    /// Returns whether it has every ACL, quota and blocked user of `other`.
+    public boolean includes(SecurityBackup other) {
+        return Set.copyOf(acls).containsAll(other.acls)
+                && Set.copyOf(quotas).containsAll(other.quotas)
+                && Set.copyOf(blockedUsers).containsAll(other.blockedUsers);
     }
 
     /// Returns whether it has blocked users or quotas for IP addresses.

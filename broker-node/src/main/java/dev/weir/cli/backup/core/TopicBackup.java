@@ -4,11 +4,12 @@ package dev.weir.cli.backup.core;
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.metadata.config.ConfigKeys;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 
 /// One version of a topic in a backup: its configuration, records and group offsets.
 ///
@@ -22,6 +23,7 @@ import java.util.stream.IntStream;
 /// @param partitions indexed by partition number
 /// @param groups the committed offsets, by group and partition number; none exceeds its partition's
 ///   end offset
+/// @param former null for a current version, and for a former one that an older release wrote
 public record TopicBackup(
         String name,
         String id,
@@ -32,7 +34,34 @@ public record TopicBackup(
         Map<String, String> configs,
         Map<String, String> inheritedConfigs,
         List<PartitionBackup> partitions,
-        Map<String, Map<Integer, CommittedOffset>> groups) {
+        Map<String, Map<Integer, CommittedOffset>> groups,
+        @Nullable FormerVersion former) {
+
+    /// Creates a version without the details of a former one.
+    public TopicBackup(
+            String name,
+            String id,
+            int run,
+            long capturedAtMs,
+            boolean isFormer,
+            int replicationFactor,
+            Map<String, String> configs,
+            Map<String, String> inheritedConfigs,
+            List<PartitionBackup> partitions,
+            Map<String, Map<Integer, CommittedOffset>> groups) {
+        this(
+                name,
+                id,
+                run,
+                capturedAtMs,
+                isFormer,
+                replicationFactor,
+                configs,
+                inheritedConfigs,
+                partitions,
+                groups,
+                null);
+    }
 
     public TopicBackup {
         configs = Collections.unmodifiableMap(new TreeMap<>(configs));
@@ -42,9 +71,21 @@ public record TopicBackup(
     }
 
     /// Returns the name by which `--topic` selects this version: `orders` for the current one, and
-    /// `orders@3` for a former one that run 3 wrote.
+    /// `orders@3` for a former one that run 3 wrote. A second former version of that run is
+    /// `orders@3.2`.
     public String label() {
-        return isFormer ? name + "@" + run : name;
+        if (!isFormer) {
+            return name;
+        }
+        return name
+                + "@"
+                + run
+                + (former == null || former.sequence() == 1 ? "" : "." + former.sequence());
+    }
+
+    /// Returns whether this is a former version with records that the cluster may have lost.
+    public boolean isDiverged() {
+        return former != null && former.cause() == FormerVersion.Cause.DIVERGED;
     }
 
     /// Returns the value that a configuration key had in the source cluster.
@@ -74,16 +115,19 @@ public record TopicBackup(
                 configs,
                 inheritedConfigs,
                 newPartitions,
-                groups);
+                groups,
+                former);
     }
 
     /// Returns a copy with these group offsets. An offset beyond its partition's end is lowered to
-    /// the end, because after a restore the group would otherwise skip new records.
+    /// the end, because after a restore the group would otherwise skip new records. Offsets of
+    /// partitions that this version lacks are left out.
     public TopicBackup withGroups(Map<String, Map<Integer, CommittedOffset>> committed) {
         var capped = new TreeMap<String, Map<Integer, CommittedOffset>>();
         committed.forEach(
                 (group, offsets) -> {
                     var copy = new TreeMap<>(offsets);
+                    copy.keySet().removeIf(partition -> partition >= partitions.size());
                     copy.replaceAll(
                             (partition, each) ->
                                     new CommittedOffset(
@@ -91,7 +135,9 @@ public record TopicBackup(
                                                     each.offset(),
                                                     partitions.get(partition).endOffset()),
                                             each.metadata()));
-                    capped.put(group, copy);
+                    if (!copy.isEmpty()) {
+                        capped.put(group, copy);
+                    }
                 });
         return new TopicBackup(
                 name,
@@ -103,10 +149,12 @@ public record TopicBackup(
                 configs,
                 inheritedConfigs,
                 partitions,
-                capped);
+                capped,
+                former);
     }
 
-    TopicBackup asFormer() {
+    /// Returns a copy that is a former version.
+    public TopicBackup asFormer(FormerVersion details) {
         return new TopicBackup(
                 name,
                 id,
@@ -117,17 +165,22 @@ public record TopicBackup(
                 configs,
                 inheritedConfigs,
                 partitions,
-                groups);
+                groups,
+                details);
     }
 
-    /// Returns whether `next` is a later state of the same log.
-    boolean isContinuedBy(TopicBackup next) {
-        return id.equals(next.id)
-                && partitions.size() <= next.partitions.size()
-                && IntStream.range(0, partitions.size())
-                        .allMatch(
-                                i ->
-                                        partitions.get(i).divergences()
-                                                == next.partitions.get(i).divergences());
+    /// Returns a copy that is restored under another name, and therefore has no group offsets.
+    public TopicBackup renamed(String newName) {
+        return new TopicBackup(
+                newName,
+                id,
+                run,
+                capturedAtMs,
+                false,
+                replicationFactor,
+                configs,
+                inheritedConfigs,
+                partitions,
+                Map.of());
     }
 }

@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
 
 /// Tests the rules by which a run updates a backup.
 class BackupManifestTest {
@@ -30,46 +29,20 @@ class BackupManifestTest {
                 name, id, run, 0, false, 1, Map.of(), Map.of(), List.of(partition), Map.of());
     }
 
-    private static BackupManifest manifest(int run, TopicBackup... topics) {
-        return new BackupManifest("cluster", run, 0, List.of(topics), Map.of());
-    }
-
     @Test
-    void keepsDeletedRecreatedAndDivergedTopicsAsFormerVersionsUntilPruned() {
-        var first =
-                manifest(
-                        1,
-                        topic("deleted", "a", 1, PARTITION),
-                        topic("diverged", "b", 1, PARTITION),
-                        topic("grown", "c", 1, PARTITION),
-                        topic("recreated", "d", 1, PARTITION),
-                        topic("unselected", "e", 1, PARTITION));
-        var copied =
-                manifest(
-                        2,
-                        topic("diverged", "b", 2, PARTITION.diverged(0)),
-                        topic("grown", "c", 2, PARTITION),
-                        topic("recreated", "f", 2, PARTITION));
-        Predicate<String> isSelected = name -> !name.equals("unselected");
+    void missingRangesMergeShrinkAndExpire() {
+        var partition =
+                PARTITION
+                        .lacking(MissingRange.corrupt(2, 4))
+                        .lacking(MissingRange.corrupt(4, 8))
+                        .unavailable("offline");
 
-        var second = first.updatedBy(copied, isSelected, false);
-
-        assertThat(second.topics())
-                .extracting(TopicBackup::label)
-                .containsExactly(
-                        "deleted@1",
-                        "diverged@1",
-                        "diverged",
-                        "grown",
-                        "recreated@1",
-                        "recreated",
-                        "unselected");
-        assertThat(first.updatedBy(copied, isSelected, true)).isEqualTo(second);
-        assertThat(second.latestById().get("b").run()).isEqualTo(2);
-        assertThat(second.updatedBy(copied, isSelected, false).topics()).isEqualTo(second.topics());
-        assertThat(second.updatedBy(copied, isSelected, true).topics())
-                .extracting(TopicBackup::label)
-                .containsExactly("diverged", "grown", "recreated", "unselected");
+        assertThat(partition.withoutMissingTail().missingRanges())
+                .containsExactly(MissingRange.corrupt(2, 8));
+        assertThat(partition.withoutMissingTail().filled(4, 5, null).missingRanges())
+                .containsExactly(MissingRange.corrupt(2, 4), MissingRange.corrupt(5, 8));
+        assertThat(partition.startingAt(3).firstMissingOffset()).isEqualTo(3);
+        assertThat(partition.startingAt(8).firstMissingOffset()).isEqualTo(20);
     }
 
     @Test

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.cli.backup.core.BackupManifest;
+import dev.weir.cli.backup.core.FormerVersion;
+import dev.weir.cli.backup.core.FormerVersion.Cause;
+import dev.weir.cli.backup.core.MissingRange;
+import dev.weir.cli.backup.core.PartitionBackup;
+import dev.weir.cli.backup.core.TopicBackup;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/// Decides which records a backup drops, and commits the run. No other class replaces the manifest,
+/// and [BackupDirectory] deletes only what the manifest does not refer to.
+///
+/// It compares the old and the new segments, so it does not depend on how a run arrived at them. A
+/// version of a topic is dropped only with one of these kinds of evidence, and is otherwise kept as
+/// a former version:
+///
+/// - A later version has all its records, except those below the log start offset of the same log.
+/// - Compaction explains why a later version lacks records.
+/// - The cluster confirms that the topic is deleted, an earlier run has already reported that, and
+///   the operator asks for pruning.
+/// - The operator names the version.
+///
+/// An instance commits one run. Not thread-safe.
+final class BackupPruner {
+    /// How many former settings of each kind a backup keeps.
+    static final int MAX_FORMER_SETTINGS = 10;
+
+    private final BackupDirectory directory;
+    private final BackupListener listener;
+    private final Predicate<TopicBackup> isDeleted;
+    private final Predicate<String> prunes;
+    private final Set<String> discarded;
+
+    /// The versions that are kept so far, newest first, by topic ID.
+    private final Map<String, List<TopicBackup>> keptById = new HashMap<>();
+
+    private final List<TopicBackup> alreadyFormer = new ArrayList<>();
+    private final List<TopicBackup> newlyFormer = new ArrayList<>();
+
+    /// @param isDeleted whether the cluster confirms that a version's topic no longer exists
+    /// @param prunes whether `--prune` applies to a topic name
+    /// @param discarded the labels of the versions that `--discard` names
+    BackupPruner(
+            BackupDirectory directory,
+            BackupListener listener,
+            Predicate<TopicBackup> isDeleted,
+            Predicate<String> prunes,
+            Set<String> discarded) {
+        this.directory = directory;
+        this.listener = listener;
+        this.isDeleted = isDeleted;
+        this.prunes = prunes;
+        this.discarded = discarded;
+    }
+
+    /// Durably replaces the backup by the result of a run and the versions that it must keep.
+    ///
+    /// @param uncommitted the versions that this run or an interrupted one has copied and that
+    ///   `result` does not continue, oldest first
+    /// @param result the current versions
+    /// @return the new manifest
+    BackupManifest commit(
+            BackupManifest previous, List<TopicBackup> uncommitted, BackupManifest result) {
+        result.topics().forEach(each -> versionsOf(each).add(each));
+        uncommitted.reversed().forEach(version -> keepIfNeeded(version, false));
+        for (var version : previous.topics().reversed()) {
+            if (!discarded.contains(version.label())) {
+                keepIfNeeded(version, version.isFormer());
+            }
+        }
+        var topics = new ArrayList<>(result.topics());
+        topics.addAll(alreadyFormer);
+        var labels =
+                topics.stream()
+                        .map(TopicBackup::label)
+                        .collect(Collectors.toCollection(HashSet::new));
+        var reported = new ArrayList<TopicBackup>();
+        for (var version : newlyFormer.reversed()) {
+            reported.add(withUniqueLabel(version, labels));
+        }
+        topics.addAll(reported);
+        var manifest = result.withTopics(topics);
+
+        if (new FormerSettings(directory).saveReplaced(previous, manifest)) {
+            listener.onWarning(
+                    "ACLs, quotas or blocked users were removed or changed since run %d: 'weir backup restore --settings-of %d' restores the earlier ones"
+                            .formatted(previous.run(), previous.run()));
+        }
+        directory.commit(manifest);
+        for (var kind : List.of(FormerSettings.SECURITY, FormerSettings.GROUPS)) {
+            directory.settingsRuns(kind).reversed().stream()
+                    .skip(MAX_FORMER_SETTINGS)
+                    .forEach(run -> directory.deleteSettings(kind, run));
+        }
+        reported.forEach(this::report);
+        return manifest;
+    }
+
+    /// @param isReported whether an earlier run has committed `version` as a former version
+    private void keepIfNeeded(TopicBackup version, boolean isReported) {
+        var later = versionsOf(version);
+        if (later.stream().anyMatch(each -> replaces(each, version))) {
+            return;
+        }
+        var former = version.former();
+        // The deletion of a topic says nothing about records that the cluster had lost before.
+        boolean isDiverged =
+                !later.isEmpty() || (former != null && former.cause() == Cause.DIVERGED);
+        if (isReported && !isDiverged && prunes.test(version.name()) && isDeleted.test(version)) {
+            return;
+        }
+        var kept =
+                version.asFormer(
+                        new FormerVersion(
+                                isDiverged ? Cause.DIVERGED : Cause.DELETED,
+                                former == null ? 1 : former.sequence()));
+        later.add(kept);
+        (isReported ? alreadyFormer : newlyFormer).add(kept);
+    }
+
+    private List<TopicBackup> versionsOf(TopicBackup topic) {
+        return keptById.computeIfAbsent(topic.id(), _ -> new ArrayList<>());
+    }
+
+    private boolean replaces(TopicBackup next, TopicBackup old) {
+        boolean mayBeCompacted = next.isCompacted() && !next.isFormer() && !old.isFormer();
+        return old.partitions().size() <= next.partitions().size()
+                && IntStream.range(0, old.partitions().size())
+                        .allMatch(
+                                i -> {
+                                    var before = old.partitions().get(i);
+                                    var after = next.partitions().get(i);
+                                    return after.hasRecordsOf(before)
+                                            || (mayBeCompacted && isCompactionOf(after, before));
+                                });
+    }
+
+    /// A log loses records only with a change of leader, so within one leader epoch only compaction
+    /// can have removed them. Otherwise the keys are compared.
+    private boolean isCompactionOf(PartitionBackup next, PartitionBackup old) {
+        if (next.divergences() != old.divergences()) {
+            return false;
+        }
+        var epoch = old.leaderEpoch();
+        return (epoch != null
+                        && epoch.equals(next.leaderEpoch())
+                        && next.endOffset() >= old.endOffset()
+                        && next.missingRanges().stream().noneMatch(MissingRange::isFailure))
+                || new CompactionCheck(directory).keepsEveryKey(old, next);
+    }
+
+    /// Numbers a version, and adds its label to `labels`.
+    private static TopicBackup withUniqueLabel(TopicBackup version, Set<String> labels) {
+        var cause = version.isDiverged() ? Cause.DIVERGED : Cause.DELETED;
+        for (int sequence = 1; ; sequence++) {
+            var numbered = version.asFormer(new FormerVersion(cause, sequence));
+            if (labels.add(numbered.label())) {
+                return numbered;
+            }
+        }
+    }
+
+    private void report(TopicBackup version) {
+        var text =
+                version.isDiverged()
+                        ? "the cluster lacks records of topic %1$s that the backup has: the backup"
+                                + " keeps them as %2$s until you use --discard %2$s; to read them,"
+                                + " run 'weir backup restore --topic %2$s --as NAME'"
+                        : "topic %1$s was deleted: the backup keeps its last state as %2$s until"
+                                + " you use --prune";
+        listener.onWarning(text.formatted(version.name(), version.label()));
+    }
+}

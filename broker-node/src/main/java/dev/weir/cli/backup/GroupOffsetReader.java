@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.cli.backup.core.BackupManifest;
+import dev.weir.cli.backup.core.GroupOffsetSelector.Reading;
+import dev.weir.cli.copy.CommittedOffset;
+import dev.weir.cli.copy.GroupOffsets;
+import dev.weir.client.Admin;
+import dev.weir.client.ClientException;
+import dev.weir.client.GroupListing;
+import dev.weir.client.TopicListing;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+
+/// Reads the committed offsets of all groups for one run. Not thread-safe.
+final class GroupOffsetReader {
+    private final Admin admin;
+    private final ClusterRetrier retrier;
+    private final BackupListener listener;
+
+    /// The offsets by topic name, group and partition.
+    private final Map<String, Map<String, Map<Integer, CommittedOffset>>> byTopic = new HashMap<>();
+
+    private @Nullable ClientException failure;
+
+    GroupOffsetReader(Admin admin, ClusterRetrier retrier, BackupListener listener) {
+        this.admin = admin;
+        this.retrier = retrier;
+        this.listener = listener;
+    }
+
+    /// Reads the offsets, and stops at the first group that stays unavailable.
+    void read(BackupManifest previous) {
+        // A listing can miss a group whose coordinator is changing, so known groups are always
+        // read.
+        var names = new TreeSet<>(previous.groups());
+        Runnable list =
+                () -> admin.listGroups().stream().map(GroupListing::groupId).forEach(names::add);
+        failure = retrier.tryRun("list the groups", () -> 0, list).orElse(null);
+        for (var group : names) {
+            if (failure != null) {
+                return;
+            }
+            failure =
+                    retrier.tryRun("read the offsets of group " + group, () -> 0, () -> read(group))
+                            .orElse(null);
+            if (failure != null && failure.reason().equals("ACL_DENIED")) {
+                failure = null;
+                keepHidden(group, previous);
+            }
+        }
+    }
+
+    private void read(String group) {
+        new GroupOffsets(admin)
+                .committed(group)
+                .forEach(
+                        (partition, committed) -> {
+                            // A Kafka client can commit a negative offset, which means that there
+                            // is none.
+                            if (committed.offset() >= 0) {
+                                offsets(partition.topic(), group)
+                                        .put(partition.partition(), committed);
+                            }
+                        });
+    }
+
+    private void keepHidden(String group, BackupManifest previous) {
+        listener.onWarning(
+                "this user may not describe group %s, so the backup keeps its earlier offsets"
+                        .formatted(group));
+        for (var topic : previous.currentTopics()) {
+            var earlier = topic.groups().get(group);
+            if (earlier != null) {
+                offsets(topic.name(), group).putAll(earlier);
+            }
+        }
+    }
+
+    private Map<Integer, CommittedOffset> offsets(String topic, String group) {
+        return byTopic.computeIfAbsent(topic, _ -> new TreeMap<>())
+                .computeIfAbsent(group, _ -> new TreeMap<>());
+    }
+
+    /// Returns whether a restore of the topic is unfinished.
+    boolean isBeingRestored(String topic) {
+        return byTopic.getOrDefault(topic, Map.of()).containsKey(RestoreMarkers.GROUP);
+    }
+
+    /// Returns the offsets of the topics that exist after [#read].
+    ///
+    /// @param before the topics that existed before it. The offsets of any other topic are set to
+    ///   0, because they may belong to an earlier topic of the same name.
+    Reading result(List<TopicListing> before, List<TopicListing> after) {
+        if (failure != null) {
+            return new Reading.Failed(ClusterRetrier.describe(failure));
+        }
+        var knownIds = before.stream().map(TopicListing::id).collect(Collectors.toSet());
+        var byId = new TreeMap<String, Map<String, Map<Integer, CommittedOffset>>>();
+        for (var topic : after) {
+            var groups = new TreeMap<>(byTopic.getOrDefault(topic.name(), Map.of()));
+            groups.remove(RestoreMarkers.GROUP);
+            if (!knownIds.contains(topic.id())) {
+                groups.values()
+                        .forEach(each -> each.replaceAll((_, _) -> new CommittedOffset(0, "")));
+            }
+            byId.put(topic.id(), groups);
+        }
+        return new Reading.Succeeded(byId);
+    }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import dev.weir.client.Admin;
+import dev.weir.client.ClientException;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Asks the cluster whether a topic is deleted. A listing cannot show that, because it also omits
+/// the topics that the caller may not describe. Thread-safe.
+final class TopicDeletionCheck {
+    private final Admin admin;
+    private final Set<String> deletedIds = ConcurrentHashMap.newKeySet();
+
+    TopicDeletionCheck(Admin admin) {
+        this.admin = admin;
+    }
+
+    /// Returns whether the cluster reports that no topic has the name, or that another one has it.
+    ///
+    /// @throws ClientException if the cluster does not respond
+    boolean isDeleted(String name, String id) {
+        if (!deletedIds.contains(id) && ask(name, id)) {
+            deletedIds.add(id);
+        }
+        return deletedIds.contains(id);
+    }
+
+    private boolean ask(String name, String id) {
+        try {
+            return !admin.describeTopic(name).id().equals(id);
+        } catch (ClientException.Rejected e) {
+            return switch (e.reason()) {
+                case "UNKNOWN_TOPIC_OR_PARTITION" -> true;
+                case "ACL_DENIED" -> false;
+                default -> throw e;
+            };
+        }
+    }
+}

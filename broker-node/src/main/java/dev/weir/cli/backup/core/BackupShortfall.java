@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup.core;
+
+import org.jspecify.annotations.Nullable;
+
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/// What some topics of a backup lack. `create`, `verify` and `restore` all report it from here.
+///
+/// @param missing the failures first
+/// @param heldOffsets null if the group offsets are those of the last run
+public record BackupShortfall(List<Entry> missing, @Nullable HeldOffsets heldOffsets) {
+    private static final int MAX_DESCRIBED_RANGES = 20;
+
+    /// A missing range of one partition.
+    ///
+    /// @param topic the label of the topic's version
+    public record Entry(String topic, int partition, MissingRange range) {
+        String describe() {
+            return switch (range.cause()) {
+                case CORRUPT ->
+                        "%s-%d lacks offsets %d to %d, which are corrupt in the cluster"
+                                .formatted(topic, partition, range.fromOffset(), range.limit() - 1);
+                case OPEN_TRANSACTION ->
+                        "%s-%d: a transaction is open at offset %d, so the records from there on are left to the next backup; see 'weir transaction list'"
+                                .formatted(topic, partition, range.fromOffset());
+                case UNAVAILABLE ->
+                        "%s-%d lacks any records from offset %d on: %s"
+                                .formatted(topic, partition, range.fromOffset(), range.detail());
+            };
+        }
+    }
+
+    /// Returns what the current versions of a backup's topics lack.
+    public static BackupShortfall of(BackupManifest manifest) {
+        return of(manifest, manifest.currentTopics());
+    }
+
+    /// Returns what some versions of a backup's topics lack.
+    public static BackupShortfall of(BackupManifest manifest, List<TopicBackup> topics) {
+        var missing = new ArrayList<Entry>();
+        for (var topic : topics) {
+            for (int i = 0; i < topic.partitions().size(); i++) {
+                for (var range : topic.partitions().get(i).missingRanges()) {
+                    missing.add(new Entry(topic.label(), i, range));
+                }
+            }
+        }
+        missing.sort(Comparator.comparing(each -> !each.range.isFailure()));
+        return new BackupShortfall(
+                List.copyOf(missing),
+                topics.stream().allMatch(TopicBackup::isFormer) ? null : manifest.heldOffsets());
+    }
+
+    /// Returns whether a failure kept records or group offsets out of the backup.
+    public boolean isIncomplete() {
+        return missing.stream().anyMatch(each -> each.range.isFailure())
+                || (heldOffsets != null && heldOffsets.failure() != null);
+    }
+
+    /// Returns `incomplete` after a failure, `behind` if open transactions or unselected topics
+    /// have left something to a later run, and otherwise `complete`.
+    public String status() {
+        if (isIncomplete()) {
+            return "incomplete";
+        }
+        return missing.isEmpty() && heldOffsets == null ? "complete" : "behind";
+    }
+
+    /// Returns one line for each of the first missing ranges, and the state of the group offsets.
+    public List<String> describe() {
+        var lines = new ArrayList<String>();
+        if (heldOffsets != null && heldOffsets.failure() != null) {
+            lines.add("the group offsets could not be read: " + heldOffsets.failure());
+        }
+        missing.stream().limit(MAX_DESCRIBED_RANGES).map(Entry::describe).forEach(lines::add);
+        if (missing.size() > MAX_DESCRIBED_RANGES) {
+            lines.add(
+                    "%d more ranges are missing: 'weir backup verify --output json' lists them"
+                            .formatted(missing.size() - MAX_DESCRIBED_RANGES));
+        }
+        if (heldOffsets != null) {
+            lines.add(
+                    "the group offsets are held at %s, so that none is ahead of the records in the backup: after a restore, groups receive the later records again"
+                            .formatted(
+                                    heldOffsets.readAtMs() == 0
+                                            ? "the start of their partitions"
+                                            : "their values of "
+                                                    + Instant.ofEpochMilli(heldOffsets.readAtMs())
+                                                            .truncatedTo(ChronoUnit.SECONDS)));
+        }
+        return lines;
+    }
+}

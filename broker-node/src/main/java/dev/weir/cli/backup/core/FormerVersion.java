@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup.core;
+
+import dev.weir.common.StableConstants;
+
+/// Describes why a backup keeps a version of a topic that is no longer the current one.
+///
+/// @param sequence counts, from 1, the former versions that have the same name and run
+public record FormerVersion(Cause cause, int sequence) {
+
+    /// The event that ended a version.
+    @StableConstants
+    public enum Cause {
+        /// The topic was deleted.
+        DELETED,
+        /// The cluster has lost records of this version, or may have.
+        DIVERGED
+    }
+}

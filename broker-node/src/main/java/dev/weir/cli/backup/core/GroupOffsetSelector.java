@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup.core;
+
+import dev.weir.cli.copy.CommittedOffset;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/// Selects the group offsets that a run stores.
+///
+/// A group's application may have written to any topic. Offsets are therefore stored only if every
+/// topic of the backup has all records up to an end offset that was read after them. Otherwise the
+/// backup keeps the latest offsets for which that is true, and remembers the new ones as pending.
+public final class GroupOffsetSelector {
+    private GroupOffsetSelector() {}
+
+    /// The outcome of reading the group offsets at the start of a run.
+    public sealed interface Reading {
+        /// @param offsets by topic ID, group and partition, with an entry for every visible topic
+        record Succeeded(Map<String, Map<String, Map<Integer, CommittedOffset>>> offsets)
+                implements Reading {}
+
+        /// @param error the cluster's error
+        record Failed(String error) implements Reading {}
+    }
+
+    /// The topics with their group offsets.
+    ///
+    /// @param held null if the offsets are those that the run has read
+    public record Selection(List<TopicBackup> topics, @Nullable HeldOffsets held) {}
+
+    /// Returns the offsets to store.
+    ///
+    /// @param topics all current versions after the run, including those that it did not copy
+    /// @param deletedIds the IDs of those of `topics` that the cluster has deleted
+    /// @param endOffsets the end offsets that the run has read, by topic ID and partition
+    /// @param startedAtMs the start of the run, in milliseconds since the Unix epoch
+    public static Selection select(
+            BackupManifest previous,
+            List<TopicBackup> topics,
+            Set<String> deletedIds,
+            Reading reading,
+            Map<String, Map<Integer, Long>> endOffsets,
+            long startedAtMs) {
+        var live = topics.stream().filter(each -> !deletedIds.contains(each.id())).toList();
+        var fresh =
+                reading instanceof Reading.Succeeded(var offsets)
+                        ? new PendingOffsets(startedAtMs, offsets, endOffsets)
+                        : null;
+        if (fresh != null && fresh.isCoveredBy(live)) {
+            return new Selection(apply(topics, fresh.offsets()), null);
+        }
+
+        var safe = new TreeMap<String, Map<String, Map<Integer, CommittedOffset>>>();
+        previous.latestById().forEach((id, topic) -> safe.put(id, topic.groups()));
+        long readAtMs = previous.groupOffsetsAtMs();
+        var earlier = previous.heldOffsets() == null ? null : previous.heldOffsets().pending();
+        // The oldest pending offsets stay until they are covered. If every run replaced them,
+        // transactions that outlast the interval between runs would hold the offsets forever.
+        var pending = earlier == null ? fresh : earlier.withEndOffsets(endOffsets);
+        if (pending != null && pending.isCoveredBy(live)) {
+            safe.putAll(pending.offsets());
+            readAtMs = pending.readAtMs();
+            pending = fresh;
+        }
+        var held =
+                topics.stream()
+                        .map(each -> hold(each, safe.getOrDefault(each.id(), Map.of()), fresh))
+                        .toList();
+        if (fresh != null && held.equals(apply(topics, fresh.offsets()))) {
+            return new Selection(held, null);
+        }
+        var failure = reading instanceof Reading.Failed(var error) ? error : null;
+        return new Selection(held, new HeldOffsets(readAtMs, failure, pending));
+    }
+
+    private static List<TopicBackup> apply(
+            List<TopicBackup> topics,
+            Map<String, Map<String, Map<Integer, CommittedOffset>>> offsets) {
+        return topics.stream()
+                .map(each -> each.withGroups(offsets.getOrDefault(each.id(), each.groups())))
+                .toList();
+    }
+
+    /// Gives each group the lower of its safe and its current offsets.
+    ///
+    /// A group without a safe offset, or with one that retention has passed, gets the log start
+    /// offset. Without a valid offset, `auto.offset.reset=latest` would skip all records.
+    private static TopicBackup hold(
+            TopicBackup topic,
+            Map<String, Map<Integer, CommittedOffset>> safe,
+            @Nullable PendingOffsets fresh) {
+        var current = fresh == null ? safe : fresh.offsets().getOrDefault(topic.id(), safe);
+        var groups = new TreeMap<String, Map<Integer, CommittedOffset>>();
+        for (var group : topic.withGroups(current).groups().entrySet()) {
+            var limits = safe.getOrDefault(group.getKey(), Map.of());
+            var offsets = new TreeMap<>(group.getValue());
+            offsets.replaceAll(
+                    (partition, committed) -> {
+                        var start =
+                                new CommittedOffset(
+                                        topic.partitions().get(partition).logStartOffset(), "");
+                        var limit = limits.getOrDefault(partition, start);
+                        var valid = limit.offset() < start.offset() ? start : limit;
+                        return fresh != null && committed.offset() <= valid.offset()
+                                ? committed
+                                : valid;
+                    });
+            groups.put(group.getKey(), offsets);
+        }
+        return topic.withGroups(groups);
+    }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+
+/// Enforces that only [BackupPruner] decides what a backup drops.
+class BackupArchitectureTest {
+    private static final JavaClasses CLASSES =
+            new ClassFileImporter()
+                    .withImportOption(new ImportOption.DoNotIncludeTests())
+                    .importPackages("dev.weir.cli.backup");
+
+    /// Returns the classes that access a member whose qualified name matches a pattern.
+    private static List<String> usersOf(String pattern) {
+        return CLASSES.stream()
+                .flatMap(each -> each.getAccessesFromSelf().stream())
+                .filter(
+                        each ->
+                                (each.getTargetOwner().getSimpleName() + "." + each.getName())
+                                        .matches(pattern))
+                .map(JavaAccess::getOriginOwner)
+                .map(JavaClass::getSimpleName)
+                .distinct()
+                .toList();
+    }
+
+    @Test
+    void onlyDirectoryDeletesTruncatesOrReplacesFiles() {
+        assertThat(
+                        usersOf(
+                                "Files\\.(delete.*|move|copy|write.*|newOutputStream|newBufferedWriter|newByteChannel)"
+                                    + "|.*Channel\\.truncate|AtomicFile\\..*|(File|RandomAccessFile|FileOutputStream|FileWriter)\\..*"
+                                    + "|StandardOpenOption\\.(CREATE|TRUNCATE_EXISTING|DELETE_ON_CLOSE)"))
+                .containsExactly("BackupDirectory");
+        assertThat(usersOf("FileChannel\\.open"))
+                .containsExactlyInAnyOrder("BackupDirectory", "BackupSegmentWriter");
+    }
+
+    @Test
+    void onlyPrunerReplacesManifestOrDeletesSettings() {
+        assertThat(usersOf("BackupDirectory\\.(commit|deleteSettings)"))
+                .containsExactly("BackupPruner");
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli.backup.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.cli.backup.core.GroupOffsetSelector.Reading;
+import dev.weir.cli.copy.CommittedOffset;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/// Tests the offsets that successive runs store for a job that copies topic `in` to topic `out`.
+class GroupOffsetSelectorTest {
+    private BackupManifest manifest = BackupManifest.empty("cluster");
+    private long inputStartOffset;
+
+    private static PartitionBackup upTo(long startOffset, long endOffset) {
+        return new PartitionBackup(startOffset, endOffset, List.of(), null, 0, 0);
+    }
+
+    private static TopicBackup topic(String name, PartitionBackup partition) {
+        return new TopicBackup(
+                name, name, 1, 0, false, 1, Map.of(), Map.of(), List.of(partition), Map.of());
+    }
+
+    private static Reading at(long offset) {
+        return new Reading.Succeeded(
+                Map.of(
+                        "in",
+                        Map.of("job", Map.of(0, new CommittedOffset(offset, ""))),
+                        "out",
+                        Map.of()));
+    }
+
+    /// Returns the job's stored offset.
+    ///
+    /// @param outputEnd the end offset that the run has read of `out`, by partition
+    private long run(Reading reading, PartitionBackup output, Map<Integer, Long> outputEnd) {
+        int run = manifest.run() + 1;
+        var selection =
+                GroupOffsetSelector.select(
+                        manifest,
+                        List.of(topic("in", upTo(inputStartOffset, 1_000)), topic("out", output)),
+                        Set.of(),
+                        reading,
+                        Map.of("in", Map.of(0, 1_000L), "out", outputEnd),
+                        run);
+        manifest =
+                new BackupManifest(
+                        "cluster", run, run, selection.topics(), Map.of(), null, selection.held());
+        return manifest.topics().getFirst().groups().get("job").get(0).offset();
+    }
+
+    /// Runs while the job is at `offset` and the output is readable below `stableOffset`.
+    private long run(long offset, long stableOffset) {
+        var output = upTo(0, stableOffset);
+        return run(
+                at(offset),
+                stableOffset < offset
+                        ? output.lacking(MissingRange.openTransaction(stableOffset, offset))
+                        : output,
+                Map.of(0, offset));
+    }
+
+    @Test
+    void offsetsAdvanceAlthoughTransactionsAlwaysOutlastTwoRuns() {
+        assertThat(run(100, 0)).isZero();
+        assertThat(run(200, 50)).isZero();
+        assertThat(run(300, 150)).isEqualTo(100);
+        assertThat(run(400, 250)).isEqualTo(100);
+        assertThat(run(500, 350)).isEqualTo(300);
+        assertThat(BackupShortfall.of(manifest).status()).isEqualTo("behind");
+        assertThat(run(600, 600)).isEqualTo(600);
+        assertThat(BackupShortfall.of(manifest).status()).isEqualTo("complete");
+    }
+
+    @Test
+    void offlineCorruptOrSkippedOutputHoldsOffsets() {
+        run(100, 100);
+
+        assertThat(run(at(200), upTo(0, 100).unavailable("offline"), Map.of())).isEqualTo(100);
+        assertThat(run(at(200), upTo(0, 100), Map.of())).isEqualTo(100);
+        assertThat(
+                        run(
+                                at(300),
+                                upTo(0, 300).lacking(MissingRange.corrupt(150, 160)),
+                                Map.of(0, 300L)))
+                .isEqualTo(100);
+        assertThat(BackupShortfall.of(manifest).status()).isEqualTo("incomplete");
+    }
+
+    @Test
+    void heldOffsetFollowsResetAndStaysInRange() {
+        run(100, 100);
+
+        assertThat(run(40, 30)).isEqualTo(40);
+        inputStartOffset = 70;
+        assertThat(run(200, 30)).isEqualTo(70);
+    }
+
+    @Test
+    void unreadableGroupsKeepTheirOffsetsAndMakeBackupIncomplete() {
+        run(100, 100);
+
+        assertThat(run(new Reading.Failed("no coordinator"), upTo(0, 200), Map.of(0, 200L)))
+                .isEqualTo(100);
+        assertThat(BackupShortfall.of(manifest).isIncomplete()).isTrue();
+    }
+}
