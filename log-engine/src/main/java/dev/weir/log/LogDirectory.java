@@ -15,7 +15,9 @@ import dev.weir.log.journal.Journal;
 import dev.weir.log.journal.JournalReplay;
 import dev.weir.log.journal.SegmentRestorer;
 import dev.weir.log.journal.TornJournalMarker;
-import dev.weir.log.recovery.QuarantinedLogs;
+import dev.weir.log.quarantine.QuarantineEntry;
+import dev.weir.log.quarantine.QuarantineReader;
+import dev.weir.log.quarantine.QuarantinedLogs;
 import dev.weir.log.salvage.LogRebuilder;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.log.salvage.SalvageableLog;
@@ -77,6 +79,7 @@ public final class LogDirectory implements AutoCloseable {
     private final SegmentCountLimit segmentCount;
     private final OffsetCheckpoint recoveryPointFile;
     private final Journal journal;
+    private final QuarantinedLogs quarantine;
     private volatile boolean unverified;
     private volatile DiskAdmission admission = DiskAdmission.UNLIMITED;
 
@@ -105,6 +108,7 @@ public final class LogDirectory implements AutoCloseable {
         this.failStop = failStop;
         this.disk = new PooledDisk(failStop, config.maxOpenFiles());
         this.path = path;
+        this.quarantine = new QuarantinedLogs(disk, path);
         this.config = config;
         this.background = background;
         this.nonces = nonces;
@@ -294,6 +298,44 @@ public final class LogDirectory implements AutoCloseable {
     ///
     /// If the log is open, this method closes it, so the log's writer must not be running.
     public void delete(TopicIdPartition partition) {
+        detach(partition);
+        var directory = path.resolve(partition.directoryName());
+        if (disk.isDirectory(directory)) {
+            var deleted = deletedPath(partition);
+            disk.rename(directory, deleted);
+            disk.syncDirectory(path);
+            runInBackground(() -> deleteTree(deleted));
+        }
+    }
+
+    /// Like [#delete], but moves the partition's directory, which must exist, into quarantine.
+    ///
+    /// @param nowMs the wall-clock time
+    /// @return the directory that now holds the files
+    public Path quarantineReplica(
+            TopicIdPartition partition, QuarantineEntry.Reason reason, long nowMs) {
+        // The journal does not restore the segments of a directory that was renamed.
+        var files = files(partition);
+        for (long baseOffset : files.segmentBaseOffsets()) {
+            try (var file = disk.open(files.log(baseOffset))) {
+                file.flush();
+            }
+        }
+        files.syncEntries(false);
+        detach(partition);
+        return quarantine.add(partition, reason, nowMs);
+    }
+
+    /// Deletes an entry of the quarantine, like [#delete]. Does nothing if it no longer exists.
+    public void deleteQuarantined(QuarantineEntry entry) {
+        var deleted = deletedPath(entry.partition());
+        if (quarantine.remove(entry, deleted)) {
+            runInBackground(() -> deleteTree(deleted));
+        }
+    }
+
+    /// Closes a partition's log if it is open, and removes its recovery point.
+    private void detach(TopicIdPartition partition) {
         lock.lock();
         try {
             closedEndOffsets.remove(partition);
@@ -307,31 +349,53 @@ public final class LogDirectory implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-        var directory = path.resolve(partition.directoryName());
-        if (disk.isDirectory(directory)) {
-            var deleted = deletedPath(partition);
-            disk.rename(directory, deleted);
-            disk.syncDirectory(path);
-            runInBackground(() -> deleteTree(deleted));
-        }
     }
 
-    /// Moves a corrupt log aside, so that the partition can start with an empty log. The files are
-    /// kept for [QuarantinedLogs#RETENTION_MS]. The log must not be open. Durable on return.
+    /// Moves a corrupt log aside, so that the partition can start with an empty log. The log must
+    /// not be open. Durable on return.
     ///
     /// @param nowMs the wall-clock time
     /// @return the directory that now holds the files
     public Path quarantineLog(TopicIdPartition partition, long nowMs) {
         // Lower the recovery point only after the move. Otherwise recovery could delete records
         // that are still intact.
-        var quarantined = quarantine().add(partition, nowMs, raiseRecoveryPoint(partition, 0));
+        var quarantined = quarantine.addPending(partition, nowMs, raiseRecoveryPoint(partition, 0));
         lowerRecoveryPoint(partition, 0);
         return quarantined;
     }
 
     /// Returns the quarantined logs of this directory.
     public QuarantinedLogs quarantine() {
-        return new QuarantinedLogs(disk, path);
+        return quarantine;
+    }
+
+    /// Returns a reader for an entry of this directory's quarantine.
+    public QuarantineReader reader(QuarantineEntry entry) {
+        return new QuarantineReader(files(entry.partition()).withDirectory(entry.directory()));
+    }
+
+    /// Returns whether a partition's directory has a segment. Blocks on disk I/O.
+    public boolean hasSegments(TopicIdPartition partition) {
+        var files = files(partition);
+        return files.exists() && !files.segmentBaseOffsets().isEmpty();
+    }
+
+    /// Returns [PartitionLog#reconciledEpoch] of a log that is open or closed.
+    public int reconciledEpoch(TopicIdPartition partition) {
+        Optional<PartitionLog> log;
+        lock.lock();
+        try {
+            log = Optional.ofNullable(openLogs.get(partition));
+        } finally {
+            lock.unlock();
+        }
+        return log.map(PartitionLog::reconciledEpoch)
+                .orElseGet(() -> files(partition).readReconciledEpoch());
+    }
+
+    /// Returns [PartitionLog#reconciledEpoch] of a quarantined log.
+    public int reconciledEpoch(QuarantineEntry entry) {
+        return files(entry.partition()).withDirectory(entry.directory()).readReconciledEpoch();
     }
 
     /// Raises the recovery point of a closed log to at least `offset`, so that recovery rejects the
@@ -367,14 +431,9 @@ public final class LogDirectory implements AutoCloseable {
         var files = files(partition);
         long knownEnd = Math.max(highWatermark, recoveryPoint(partition));
         var logs = new ArrayList<>(List.of(SalvageableLog.scan(files, knownEnd, checkCancelled)));
-        for (var log : quarantine().pending()) {
-            if (log.partition().equals(partition)) {
-                logs.add(
-                        SalvageableLog.scan(
-                                files.withDirectory(log.directory()),
-                                log.endOffset(),
-                                checkCancelled));
-            }
+        for (var log : quarantine.pending(partition)) {
+            var quarantined = files.withDirectory(log.entry().directory());
+            logs.add(SalvageableLog.scan(quarantined, log.endOffset(), checkCancelled));
         }
         return logs;
     }
@@ -414,7 +473,7 @@ public final class LogDirectory implements AutoCloseable {
     /// @param nowMs the wall-clock time
     public void install(TopicIdPartition partition, LogRebuilder rebuild, long nowMs) {
         raiseRecoveryPoint(partition, rebuild.endOffset());
-        rebuild.install(files(partition), quarantine().add(partition, nowMs, 0));
+        rebuild.install(files(partition), quarantine.addPending(partition, nowMs, 0));
         lowerRecoveryPoint(partition, rebuild.endOffset());
         quarantine().markRefilled(partition);
     }

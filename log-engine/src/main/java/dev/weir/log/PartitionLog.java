@@ -58,6 +58,8 @@ public final class PartitionLog implements AutoCloseable {
     private final LogReader reader;
     private final LogScrubber scrub;
     private final WriteRateMeter writes = new WriteRateMeter();
+    private volatile int markedEpoch;
+    private volatile int checkpointedEpoch;
 
     private PartitionLog(
             LogDirectory directory,
@@ -462,6 +464,43 @@ public final class PartitionLog implements AutoCloseable {
     /// @return whether the task must be run again
     public boolean complete(CompactionTask run) {
         return cleaner.completeCompactionStep(run);
+    }
+
+    /// Records that this log is a prefix of the log of a leader of `leaderEpoch` or later. Performs
+    /// no I/O.
+    public void markReconciled(int leaderEpoch) {
+        if (leaderEpoch > markedEpoch) {
+            markedEpoch = leaderEpoch;
+        }
+    }
+
+    /// Stores the value of [#markReconciled], unless the log's last batch implies it. Call it
+    /// regularly, from one thread at a time; blocks on disk I/O if there is something to store.
+    public void checkpointReconciledEpoch() {
+        int epoch = markedEpoch;
+        if (epoch > checkpointedEpoch && epoch > latestEpoch() && sizeBytes() > 0) {
+            directory.files(partition).writeReconciledEpoch(epoch);
+            checkpointedEpoch = epoch;
+        }
+    }
+
+    /// Returns the highest leader epoch whose leader is known to have had all records of this log,
+    /// or 0. Thread-safe; blocks on disk I/O.
+    public int reconciledEpoch() {
+        return Math.max(
+                Math.max(markedEpoch, latestEpoch()),
+                directory.files(partition).readReconciledEpoch());
+    }
+
+    /// Adds the batches from the one that contains `offset` to the quarantine, without changing the
+    /// log. Durable on return.
+    ///
+    /// @param offset below the log end offset
+    /// @param nowMs the wall-clock time
+    /// @return the new entry's directory
+    /// @throws LogException.DiskFullException if they do not fit; the call may be repeated
+    public Path quarantineFrom(long offset, long nowMs) {
+        return directory.quarantine().addTail(partition, segments(), offset, nowMs);
     }
 
     /// Removes all records at and above `offset`. Durable on return; flushes that began earlier are

@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.recovery.QuarantinedLogs;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
@@ -178,13 +177,8 @@ class LogDirectoryTest {
 
         assertThat(directory.partitions()).isEmpty();
         assertThat(open(directory, 1).logEndOffset()).isZero();
-        directory.quarantine().deleteExpired(1_000 + QuarantinedLogs.RETENTION_MS, _ -> false);
-        assertThat(disk.isDirectory(quarantined)).isTrue();
         assertThat(disk.list(quarantined)).isNotEmpty();
-        directory.quarantine().deleteExpired(1_001 + QuarantinedLogs.RETENTION_MS, _ -> true);
-        assertThat(disk.isDirectory(quarantined)).as("until the replica is refilled").isTrue();
-        directory.quarantine().markRefilled(partition(1));
-        directory.quarantine().deleteExpired(1_001 + QuarantinedLogs.RETENTION_MS, _ -> true);
+        directory.deleteQuarantined(directory.quarantine().list().getFirst());
         assertThat(disk.isDirectory(quarantined)).isFalse();
     }
 

@@ -4,11 +4,15 @@ package dev.weir.replica;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 
 import org.junit.jupiter.api.Test;
+
+import java.util.Set;
 
 /// Enforces the dependency rules of the replica engine and its packages with ArchUnit.
 class ArchitectureTest {
@@ -94,5 +98,36 @@ class ArchitectureTest {
                 .areAssignableTo(Thread.class)
                 .because("the same state and event must produce the same effects")
                 .check(CLASSES);
+    }
+
+    @Test
+    void onlyTheRecordDisposerDestroysRecords() {
+        var destructive =
+                Set.of(
+                        "PartitionLog.truncateTo",
+                        "PartitionLog.resetTo",
+                        "LogDirectory.delete",
+                        "LogDirectory.deleteQuarantined",
+                        "LogDirectory.install",
+                        "QuarantinedLogs.remove",
+                        "Disk.delete",
+                        "Files.delete",
+                        "Files.deleteIfExists",
+                        "DiskFile.trimTo");
+        var callers =
+                CLASSES.stream()
+                        .flatMap(type -> type.getCodeUnitAccessesFromSelf().stream())
+                        .filter(
+                                call ->
+                                        destructive.contains(
+                                                call.getTargetOwner().getSimpleName()
+                                                        + "."
+                                                        + call.getName()))
+                        .map(call -> call.getOriginOwner().getSimpleName())
+                        .distinct();
+
+        assertThat(callers)
+                .as("classes that destroy records; see ADR 0044")
+                .containsExactly("RecordDisposer");
     }
 }

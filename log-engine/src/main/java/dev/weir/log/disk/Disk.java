@@ -66,6 +66,14 @@ public interface Disk {
     /// valid. Durable after [#syncDirectory] of both parents.
     void rename(Path from, Path to);
 
+    /// Gives a file a second name (a hard link). Durable after [#syncDirectory] of its parent.
+    ///
+    /// @param link a new path in an existing directory
+    /// @return `false` if the link was not created, for any reason; the caller then copies the file
+    default boolean tryLink(Path file, Path link) {
+        return false;
+    }
+
     /// Removes a file or an empty directory. Open handles and mappings of the file stay valid.
     /// Durable after [#syncDirectory] of its parent.
     void delete(Path path);

@@ -104,6 +104,11 @@ public final class FailStopDisk implements Disk {
     }
 
     @Override
+    public boolean tryLink(Path file, Path link) {
+        return failure().isEmpty() && disk.tryLink(file, link);
+    }
+
+    @Override
     public void delete(Path path) {
         mutate(path, "delete", () -> disk.delete(path));
         unreadable.removeAll(path);

@@ -53,6 +53,11 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
+    public boolean tryLink(Path file, Path link) {
+        return disk.tryLink(file, link);
+    }
+
+    @Override
     public void delete(Path path) {
         disk.delete(path);
     }

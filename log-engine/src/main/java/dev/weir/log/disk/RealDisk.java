@@ -130,6 +130,16 @@ public final class RealDisk implements Disk {
     }
 
     @Override
+    public boolean tryLink(Path file, Path link) {
+        try {
+            Files.createLink(link, file);
+            return true;
+        } catch (IOException | UnsupportedOperationException _) {
+            return false;
+        }
+    }
+
+    @Override
     public void delete(Path path) {
         try {
             Files.delete(path);

@@ -4,8 +4,7 @@
 /// [dev.weir.log.recovery.SegmentRecoveryScanner] examines each segment,
 /// [dev.weir.log.recovery.SegmentRecoveryPolicy] chooses an action from a decision table, and
 /// [dev.weir.log.recovery.LogRecovery] applies it. [dev.weir.log.recovery.LogScrubber] repairs
-/// corrupt ranges from other replicas, and [dev.weir.log.recovery.QuarantinedLogs] keeps logs that
-/// could not be recovered.
+/// corrupt ranges from other replicas.
 ///
 /// Recovery keeps no state after it returns, and reads through file channels, never through
 /// mappings. This package must not depend on `PartitionLog`.

@@ -32,9 +32,19 @@ public final class BufferedBatchReader {
 
     /// @param sizeBytes the position at which reading stops, at most the file's size
     public BufferedBatchReader(DiskFile file, long sizeBytes) {
+        this(file, sizeBytes, ByteBuffer.allocateDirect((int) Math.min(WINDOW_BYTES, sizeBytes)));
+    }
+
+    private BufferedBatchReader(DiskFile file, long sizeBytes, ByteBuffer window) {
         this.file = file;
         this.sizeBytes = sizeBytes;
-        this.window = ByteBuffer.allocateDirect((int) Math.min(WINDOW_BYTES, sizeBytes)).limit(0);
+        this.window = window.limit(0);
+    }
+
+    /// Creates a reader that uses no direct memory, for callers that create one for each request.
+    public static BufferedBatchReader onHeap(DiskFile file, long sizeBytes) {
+        return new BufferedBatchReader(
+                file, sizeBytes, ByteBuffer.allocate((int) Math.min(WINDOW_BYTES, sizeBytes)));
     }
 
     /// Returns the number of bytes read from the file so far.
@@ -138,7 +148,10 @@ public final class BufferedBatchReader {
             return;
         }
         if (window.capacity() < count) {
-            window = ByteBuffer.allocateDirect(count);
+            window =
+                    window.isDirect()
+                            ? ByteBuffer.allocateDirect(count)
+                            : ByteBuffer.allocate(count);
         }
         window.clear();
         window.limit((int) Math.min(window.capacity(), sizeBytes - position));

@@ -298,6 +298,21 @@ public final class PartitionFiles {
                 .orElse(OptionalLong.empty());
     }
 
+    /// Returns the highest leader epoch whose leader is known to have had all records of this log:
+    /// that of its last batch, or the recorded one. Missing or corrupt files count as epoch 0.
+    public int readReconciledEpoch() {
+        return Math.max(
+                readEpochs().orElse(LeaderEpochHistory.empty()).latestEpoch().orElse(0),
+                read(reconciledEpochFile()).map(bytes -> bytes.getInt()).orElse(0));
+    }
+
+    /// Records a value for [#readReconciledEpoch]. It is not flushed, because its loss only makes
+    /// the node keep records that it could have deleted.
+    public void writeReconciledEpoch(int epoch) {
+        reconciledEpochFile()
+                .writeUnflushed(ByteBuffer.allocate(Integer.BYTES).putInt(epoch).array());
+    }
+
     /// Checkpoints the log start offset. Durable on return.
     public void writeLogStart(long offset) {
         logStartFile().write(ByteBuffer.allocate(Long.BYTES).putLong(0, offset).array());
@@ -365,6 +380,10 @@ public final class PartitionFiles {
 
     private CheckpointFile epochsFile() {
         return new CheckpointFile(disk(), directory, EPOCHS, "EPOC", 1);
+    }
+
+    private CheckpointFile reconciledEpochFile() {
+        return new CheckpointFile(disk(), directory, "reconciled-epoch", "RCON", 1);
     }
 
     private CheckpointFile logStartFile() {

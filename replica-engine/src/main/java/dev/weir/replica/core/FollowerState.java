@@ -102,6 +102,11 @@ final class FollowerState implements EpochState {
         return accepted && isInIsr();
     }
 
+    /// Returns whether the leader has accepted this log as a prefix of its own.
+    boolean isAccepted() {
+        return accepted;
+    }
+
     boolean isCurrent(ReplicationSessionId id) {
         return id.equals(session);
     }

@@ -129,6 +129,17 @@ public final class ReplicaStateMachine {
                 event, epochState instanceof LeaderState, !isDrained(), lastStableOffset);
     }
 
+    /// Returns [PartitionAssignment#uncleanEpoch] of the applied metadata.
+    public int uncleanEpoch() {
+        return committed.uncleanEpoch();
+    }
+
+    /// Returns whether the log is the current leader's, or is known to be a prefix of it.
+    public boolean matchesLeader() {
+        return epochState instanceof LeaderState
+                || (epochState instanceof FollowerState follower && follower.isAccepted());
+    }
+
     /// Returns an immutable snapshot of the state, for use by other threads.
     public ReplicaStateSnapshot view() {
         return new ReplicaStateSnapshot(

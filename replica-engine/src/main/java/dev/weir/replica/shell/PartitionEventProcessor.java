@@ -259,6 +259,9 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     public void onTurnEnd() {
         writeAppends();
         view = replica.view();
+        if (replica.matchesLeader()) {
+            log.markReconciled(replica.uncleanEpoch());
+        }
         releaseWrittenBatches();
         credit.renew(replica, deferredEffects::add);
         deferredEffects.deliver(view);
@@ -372,11 +375,15 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 case ReplicaEffect.StopPush(int follower) -> pushStreams.stop(follower);
                 case ReplicaEffect.TruncateTo(long offset) -> {
                     justAppended = null;
-                    truncation.truncate(offset);
+                    truncation.truncate(
+                            offset,
+                            replica.view().highWatermark(),
+                            replica.uncleanEpoch(),
+                            wallMs());
                 }
                 case ReplicaEffect.ResetTo(var reset) -> {
                     justAppended = null;
-                    truncation.reset(reset);
+                    truncation.reset(reset, replica.uncleanEpoch(), wallMs());
                 }
                 case ReplicaEffect.ReportCommittedTruncation report ->
                         reportCommittedTruncation(report);
@@ -453,7 +460,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 .addKeyValue("partition", log.partition())
                 .log(
                         "Truncated committed records at offsets [{}, {}) after an unclean leader"
-                                + " election; they are lost on this replica",
+                                + " election; they are in quarantine",
                         report.logEnd(),
                         report.highWatermark());
         context.onCommittedTruncation().run();

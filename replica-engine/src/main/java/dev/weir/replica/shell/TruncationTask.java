@@ -7,6 +7,7 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.replica.core.ReplicaEvent;
 import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.recovery.RecordDisposer;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,16 +58,20 @@ final class TruncationTask {
         return isAwaitingRetry;
     }
 
-    /// Starts truncating the log to `offset`.
-    void truncate(long offset) {
+    /// Starts truncating the log to `offset`; see [RecordDisposer#truncate].
+    void truncate(long offset, long highWatermark, int uncleanEpoch, long nowMs) {
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
                 .log("Truncating the log from end offset {} to {}", log.logEndOffset(), offset);
-        begin(() -> new ReplicaEvent.Truncated(log.truncateTo(offset)));
+        begin(
+                () ->
+                        new ReplicaEvent.Truncated(
+                                RecordDisposer.truncate(
+                                        log, offset, highWatermark, uncleanEpoch, nowMs)));
     }
 
     /// Starts resetting the log to the leader's log start offset and state.
-    void reset(ReplicaMessage.Reset reset) {
+    void reset(ReplicaMessage.Reset reset, int uncleanEpoch, long nowMs) {
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
                 .log(
@@ -81,7 +86,7 @@ final class TruncationTask {
                 () -> {
                     var history = LeaderEpochHistory.decode(reset.epochHistory().duplicate());
                     var states = producers(reset).orElseThrow();
-                    log.resetTo(reset.logStart(), history, states, reset.purgeOffset());
+RecordDisposer.reset(log, reset, history, states, uncleanEpoch, nowMs);
                     return new ReplicaEvent.ResetDone(reset.logStart());
                 });
     }

@@ -181,12 +181,9 @@ public final class DataDirectories implements AutoCloseable {
                 .toList();
     }
 
-    /// Deletes every orphaned copy of a partition; a partition that is not orphaned is left alone.
-    /// Durable on return.
-    ///
-    /// @throws LogException if a disk fails
-    public void deleteOrphan(TopicIdPartition id) {
-        directories.forEach(directory -> directory.strays().deleteOrphan(id));
+    /// Returns the quarantine of all open directories.
+    public NodeQuarantine quarantine() {
+        return new NodeQuarantine(directories);
     }
 
     /// Returns the paths of the open directories by id, the main one first.

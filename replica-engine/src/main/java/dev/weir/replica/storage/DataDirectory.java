@@ -448,6 +448,10 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    LogDirectory logs() {
+        return directory;
+    }
+
     StrayPartitionTracker strays() {
         return strays;
     }
@@ -585,6 +589,20 @@ public final class DataDirectory implements AutoCloseable {
         isCheckpointed = partitions.isEmpty();
         runGuarded(directory::checkpoint);
         runGuarded(this::checkpointHighWatermarks);
+        runGuarded(this::checkpointReconciledEpochs);
+    }
+
+    private synchronized void checkpointReconciledEpochs() {
+        try {
+            for (var partition : partitions.openPartitions()) {
+                if (!failed.get()) {
+                    partition.log().checkpointReconciledEpoch();
+                }
+            }
+        } catch (LogException.MissingFileException | LogException.DiskFullException e) {
+            LOG.debug(
+                    "Failed to write a reconciled-epoch file; retrying at the next checkpoint", e);
+        }
     }
 
     private void checkpointHighWatermarks() {
@@ -608,6 +626,7 @@ public final class DataDirectory implements AutoCloseable {
         var clean =
                 PartitionShutdown.await(
                         "partitions to finish opening", partitions.closeLazyPartitions());
+        runGuarded(this::checkpointReconciledEpochs);
         var open = partitions.openPartitions();
         clean &= PartitionShutdown.close(open, threads.recovery());
         clean &= !partitions.hasOffline();

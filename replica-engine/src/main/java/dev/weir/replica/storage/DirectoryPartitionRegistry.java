@@ -15,6 +15,7 @@ import dev.weir.replica.PartitionStatus.Fault;
 import dev.weir.replica.ReplicaSalvage;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.recovery.QuarantinePolicy;
+import dev.weir.replica.recovery.RecordDisposer;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 
@@ -30,6 +31,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -295,7 +297,9 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             case ReplicaAssignmentChange.Assigned next -> assign(next, unverified);
             case ReplicaAssignmentChange.Removed(TopicIdPartition id, var successor) -> {
                 successor.ifPresent(state -> redirectRequests(id, state));
-                unassign(id);
+                unassign(
+                        id,
+                        successor.stream().mapToInt(PartitionAssignment::uncleanEpoch).findAny());
                 yield Optional.empty();
             }
         };
@@ -311,7 +315,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             return maybeReopen(next);
         }
         if (next.assignment().isNewReplica(context.identity().nodeId()) && !isBeingRemoved(id)) {
-            strays.discardLeftovers(id);
+            strays.discardLeftovers(id, next.assignment().uncleanEpoch());
         }
         strays.onAssigned(id);
         if (!isBeingRemoved(id) && !unverified && mayOpenLazily(next)) {
@@ -331,8 +335,9 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
     }
 
+    /// @param uncleanEpoch see [RecordDisposer#removeReplica]
     @GuardedBy("applyLock")
-    private void unassign(TopicIdPartition id) {
+    private void unassign(TopicIdPartition id, OptionalInt uncleanEpoch) {
         assigned.remove(id);
         highWatermarks.remove(id);
         pendingRetries.remove(id);
@@ -341,7 +346,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         awaitingResignation.remove(id);
         quarantine.allowOpen(id);
         removals.values().removeIf(CompletableFuture::isDone);
-        removals.merge(id, remove(id), CompletableFuture::allOf);
+        removals.merge(id, remove(id, uncleanEpoch), CompletableFuture::allOf);
     }
 
     @GuardedBy("applyLock")
@@ -627,8 +632,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
     }
 
-    /// Closes a partition and deletes its files asynchronously.
-    private CompletableFuture<Void> remove(TopicIdPartition id) {
+    /// Closes a partition and disposes of its files asynchronously.
+    private CompletableFuture<Void> remove(TopicIdPartition id, OptionalInt uncleanEpoch) {
         var last = open.remove(id);
         changes.incrementAndGet();
         var closed =
@@ -637,7 +642,9 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
                         : close(last);
         // The deletion has no timeout, because a running flush still uses the files. If an earlier
         // removal is pending, the log was never reopened, and that removal deletes it.
-        return isBeingRemoved(id) ? closed : closed.thenRunAsync(() -> delete(id), recovery);
+        return isBeingRemoved(id)
+                ? closed
+                : closed.thenRunAsync(() -> delete(id, uncleanEpoch), recovery);
     }
 
     private static CompletableFuture<Void> close(@Nullable Partition partition) {
@@ -646,9 +653,10 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
                 : CompletableFuture.completedFuture(null);
     }
 
-    private void delete(TopicIdPartition id) {
+    private void delete(TopicIdPartition id, OptionalInt uncleanEpoch) {
         try {
-            directory.delete(id);
+            RecordDisposer.removeReplica(
+                    directory, id, uncleanEpoch, context.clocks().wallMs().getAsLong());
         } catch (LogException e) {
             LOG.atError()
                     .addKeyValue("partition", id)
@@ -697,12 +705,9 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         openPartitions().forEach(LocalPartition::checkCompactionLag);
     }
 
-    /// Deletes expired stray partitions and quarantined logs. Blocks on the disk.
+    /// Deletes expired stray partitions. Blocks on the disk.
     void removeStrays() {
         strays.deleteExpired();
-        if (hasAppliedImage) {
-            quarantine.deleteExpired(this, strays);
-        }
     }
 
     long lastHighWatermark(TopicIdPartition id) {

@@ -14,6 +14,7 @@ import dev.weir.log.salvage.SalvageableLog;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.ReplicaSalvage;
+import dev.weir.replica.recovery.RecordDisposer;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 
@@ -275,7 +276,8 @@ final class LogRepairManager implements AutoCloseable {
         synchronized (scans) {
             scans.remove(id);
         }
-        directory.install(id, staged, context.clocks().wallMs().getAsLong());
+        RecordDisposer.installSalvaged(
+                directory, id, staged, context.clocks().wallMs().getAsLong());
         quarantine.onSalvaged(id);
     }
 

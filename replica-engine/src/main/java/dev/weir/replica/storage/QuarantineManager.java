@@ -6,10 +6,10 @@ import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.recovery.RecoveryMode;
-import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.recovery.QuarantinePolicy;
 import dev.weir.replica.recovery.SoleReplicaLossPolicy;
+import dev.weir.replica.recovery.RecordDisposer;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 
@@ -38,7 +38,7 @@ final class QuarantineManager {
     QuarantineManager(LogDirectory directory, PartitionContext context) {
         this.directory = directory;
         this.context = context;
-        directory.quarantine().pending().forEach(log -> refilling.add(log.partition()));
+        directory.quarantine().pending().forEach(log -> refilling.add(log.entry().partition()));
     }
 
     /// Opens a partition. A corrupt log is quarantined if [QuarantinePolicy#mayQuarantine] allows
@@ -65,6 +65,14 @@ final class QuarantineManager {
                             e.getMessage(),
                             quarantined);
             partition = openLocal(next, mode, highWatermark);
+        }
+        int nodeId = context.identity().nodeId();
+        int leaderId = next.assignment().leaderId();
+        if ((leaderId == nodeId || leaderId == PartitionAssignment.NO_LEADER)
+                && next.assignment().isr().contains(nodeId)
+                && refilling.remove(next.id())) {
+            // An interrupted salvage may have written this log, which is no evidence of a refill.
+            runGuarded(() -> directory.quarantine().markRefilled(next.id()));
         }
         onAssignment(partition, next.assignment());
         return partition;
@@ -103,16 +111,15 @@ final class QuarantineManager {
         return new LocalPartition(log, highWatermark, context);
     }
 
-    /// Ends the protection of the quarantined files once the replica is in the ISR. Blocks on the
-    /// disk only in that case.
+    /// Passes the quarantined files to [RecordDisposer#onRefilled] once the replica is in the ISR.
+    /// Blocks on the disk only in that case.
     void onAssignment(LocalPartition partition, PartitionAssignment assignment) {
         if (assignment.isr().contains(context.identity().nodeId())
                 && refilling.remove(partition.id())) {
-            try {
-                directory.quarantine().markRefilled(partition.id());
-            } catch (LogException e) {
-                context.onLogFailure().accept(e);
-            }
+            runGuarded(
+                    () ->
+                            RecordDisposer.onRefilled(
+                                    directory, partition.id(), assignment.uncleanEpoch()));
         }
         partition.setRefilling(refilling.contains(partition.id()));
     }
@@ -133,23 +140,11 @@ final class QuarantineManager {
         refilling.remove(id);
     }
 
-    /// Deletes the quarantined logs that have expired. A log that is still protected is deleted
-    /// only after its partition was deleted or reassigned, or when its refill has run out of space.
-    /// Blocks on the disk.
-    void deleteExpired(PartitionRegistry partitions, StrayPartitionTracker strays) {
-        directory
-                .quarantine()
-                .deleteExpired(
-                        context.clocks().wallMs().getAsLong(),
-                        id ->
-                                partitions
-                                        .find(id)
-                                        .map(it -> !isRefillOutOfSpace(it.status()))
-                                        .orElseGet(() -> strays.mayBeOrphan(id)));
-    }
-
-    /// Without a leader there is no refill, and a salvage needs the quarantined files.
-    private static boolean isRefillOutOfSpace(PartitionStatus status) {
-        return status.isDiskFull() && status.leaderId() != PartitionAssignment.NO_LEADER;
+    private void runGuarded(Runnable task) {
+        try {
+            task.run();
+        } catch (LogException e) {
+            context.onLogFailure().accept(e);
+        }
     }
 }

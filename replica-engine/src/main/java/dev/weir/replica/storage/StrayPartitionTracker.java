@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
 import dev.weir.replica.Clocks;
+import dev.weir.replica.recovery.RecordDisposer;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,6 +17,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -29,7 +31,8 @@ import java.util.function.Predicate;
 ///
 /// Deletion also requires evidence, from the directory's [MetadataOriginMarker], that the current
 /// metadata once contained the partition. Without it the stray is an [OrphanedPartition], which
-/// only an operator can delete.
+/// only an operator can delete. [RecordDisposer] decides whether any other stray is deleted or
+/// quarantined.
 ///
 /// Thread-safe.
 final class StrayPartitionTracker {
@@ -44,6 +47,7 @@ final class StrayPartitionTracker {
     private final Predicate<TopicIdPartition> inOtherDirectory;
     private final HashMap<TopicIdPartition, Long> firstSeenMs = new HashMap<>();
     private boolean hasScanned;
+    private volatile Function<TopicIdPartition, OptionalInt> uncleanEpochs = _ -> OptionalInt.of(0);
 
     /// The strays that are never removed automatically; meaningful once `isClassified`.
     private final TreeSet<TopicIdPartition> orphans = new TreeSet<>();
@@ -66,6 +70,11 @@ final class StrayPartitionTracker {
         this.directory = directory;
         this.clocks = clocks;
         this.inOtherDirectory = inOtherDirectory;
+    }
+
+    /// See [NodeQuarantine#setUncleanEpochs].
+    void setUncleanEpochs(Function<TopicIdPartition, OptionalInt> uncleanEpochs) {
+        this.uncleanEpochs = uncleanEpochs;
     }
 
     /// Returns the partitions that have files in this directory, or an empty set if it cannot be
@@ -126,27 +135,20 @@ final class StrayPartitionTracker {
 
     /// Removes the files that an earlier replica left behind, before a reassignment adds a new one.
     /// The old log may be from other metadata, so its leader epochs would prove nothing. A possible
-    /// orphan is renamed instead, and left for an operator to delete. Blocks on the disk.
+    /// orphan is quarantined. Blocks on the disk.
     ///
     /// Does nothing for the first image, in which the files belong to the replica that is being
     /// added.
-    synchronized void discardLeftovers(TopicIdPartition id) {
+    synchronized void discardLeftovers(TopicIdPartition id, int uncleanEpoch) {
         try {
             if (!hasScanned || !hasFiles(id)) {
                 return;
             }
+            long nowMs = clocks.wallMs().getAsLong();
             if (firstSeenMs.containsKey(id) && mayBeOrphan(id)) {
-                var moved = directory.quarantineLog(id, clocks.wallMs().getAsLong());
-                var path = directory.quarantine().keepAsOrphan(moved);
-                directory.quarantine().markRefilled(id);
-                LOG.atWarn()
-                        .addKeyValue("partition", id)
-                        .log(
-                                "Moved the files of an earlier replica to {}, because a"
-                                        + " reassignment adds a new one",
-                                path);
+                RecordDisposer.removeOrphan(directory, id, nowMs);
             } else {
-                directory.delete(id);
+                RecordDisposer.removeReplica(directory, id, OptionalInt.of(uncleanEpoch), nowMs);
             }
         } catch (LogException e) {
             LOG.atWarn()
@@ -258,12 +260,9 @@ final class StrayPartitionTracker {
     /// @throws LogException if the disk fails
     synchronized void deleteOrphan(TopicIdPartition id) {
         if (orphans.contains(id)) {
-            directory.delete(id);
+            RecordDisposer.discardOrphan(directory, id);
             orphans.remove(id);
             firstSeenMs.remove(id);
-            LOG.atInfo()
-                    .addKeyValue("partition", id)
-                    .log("Deleted an orphaned partition on request");
         }
     }
 
@@ -282,12 +281,8 @@ final class StrayPartitionTracker {
 
     private boolean remove(TopicIdPartition id) {
         try {
-            directory.delete(id);
-            LOG.atInfo()
-                    .addKeyValue("partition", id)
-                    .log(
-                            "Deleted the files of a partition that is no longer assigned to this"
-                                    + " node");
+            RecordDisposer.removeReplica(
+                    directory, id, uncleanEpochs.apply(id), clocks.wallMs().getAsLong());
             return true;
         } catch (LogException e) {
             LOG.atWarn()

@@ -19,8 +19,8 @@ import dev.weir.log.disk.DiskFile;
 import dev.weir.log.disk.ForwardingDisk;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.producer.AbortedChunk;
+import dev.weir.log.quarantine.QuarantinedLogs;
 import dev.weir.log.recovery.AbortedChunkFiles;
-import dev.weir.log.recovery.QuarantinedLogs;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
@@ -524,6 +524,35 @@ class DataDirectoryTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void quarantinesReassignedStrayOnlyIfItMissedTheUncleanEpoch(boolean hasMissed) {
+        writeTwoPartitions();
+        if (!hasMissed) {
+            try (var directory = open()) {
+                directory.onRegistered(2);
+                var before = (ReplicaAssignmentChange.Assigned) assigned(0, 5);
+                var unclean = AssignmentBuilder.from(before.assignment()).uncleanEpoch(5).build();
+                var change =
+                        new ReplicaAssignmentChange.Assigned(
+                                id(0), unclean, before.config(), before.logConfig());
+                directory.partitions().apply(2, List.of(change));
+                await().until(() -> directory.logs().reconciledEpoch(id(0)) == 5);
+            }
+        }
+        try (var directory = open()) {
+            directory.onRegistered(3);
+            directory.partitions().apply(3, List.of());
+            directory.strays().setUncleanEpochs(_ -> OptionalInt.of(5));
+            directory.strays().recordOrigin(METADATA_ID, 3, () -> 3);
+
+            directory.strays().deleteReassigned(id(0)::equals);
+
+            assertThat(path().resolve(id(0).directoryName())).doesNotExist();
+            assertThat(directory.logs().quarantine().list()).hasSize(hasMissed ? 1 : 0);
+        }
+    }
+
     @Test
     void newReplicaKeepsItsLogAcrossARestartButDoesNotReuseAStray() {
         writeTwoPartitions();
@@ -654,13 +683,13 @@ class DataDirectoryTest {
     }
 
     @Test
-    void keepsPendingQuarantinedLogOfOrphanUntilTheOrphanIsDeleted() throws IOException {
+    void keepsPendingQuarantinedLogOfOrphanUntilItIsDiscarded() throws IOException {
         try (var directory = formatted()) {
             directory.onRegistered(1);
             directory.partitions().apply(1, assigned(2, 1, 0));
             accepted(partition(directory, 0), "a");
         }
-        var quarantined = new QuarantinedLogs(disk, path()).add(id(0), 1, 1);
+        var quarantined = new QuarantinedLogs(disk, path()).addPending(id(0), 1, 1);
         Files.createDirectory(path().resolve(id(0).directoryName()));
         try (var directory = open()) {
             directory.onRegistered(2);
@@ -673,6 +702,9 @@ class DataDirectoryTest {
 
             directory.strays().deleteOrphan(id(0));
             partitions.removeStrays();
+            assertThat(quarantined).isDirectory();
+
+            new NodeQuarantine(List.of(directory)).list().forEach(NodeQuarantine.Item::discard);
             assertThat(quarantined).doesNotExist();
         }
     }
@@ -689,9 +721,8 @@ class DataDirectoryTest {
             directory.partitions().apply(2, assigned(2, 2, 1));
             directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
 
-            directory.strays().discardLeftovers(id(0));
+            directory.strays().discardLeftovers(id(0), 0);
         }
-        new QuarantinedLogs(disk, path()).deleteExpired(Long.MAX_VALUE, _ -> false);
 
         try (var entries = Files.list(path())) {
             assertThat(entries.map(entry -> entry.getFileName().toString()))

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.quarantine;
+
+import dev.weir.log.LogException;
+import dev.weir.log.disk.Disk;
+import dev.weir.log.disk.DiskFile;
+import dev.weir.log.segment.BufferedBatchReader;
+import dev.weir.log.segment.SegmentFileNames;
+import dev.weir.log.segment.SegmentInfo;
+import dev.weir.record.BatchValidationResult;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+
+/// Puts the end of a log into another directory of the same disk.
+///
+/// A sealed segment that is needed as a whole gets a hard link, so at most the first and the active
+/// segment need space. The first cannot be linked, because the truncation shortens its file. Bytes
+/// are copied without verification, so that corruption does not prevent a truncation.
+///
+/// @param target an empty directory
+record LogTailCopier(Disk disk, Path target) {
+
+    private static final int BUFFER_BYTES = 256 << 10;
+
+    /// Copies the batches from the one that contains `offset`. The contents of the target are
+    /// durable on return. Blocks on disk I/O.
+    void copy(List<SegmentInfo> segments, long offset) {
+        for (var segment : segments) {
+            if (segment.endOffset() > offset && segment.sizeBytes() > 0) {
+                try (var source = disk.open(segment.file())) {
+                    copy(segment, source, offset);
+                }
+            }
+        }
+        QuarantineReader.writeEndOffset(disk, target, segments.getLast().endOffset());
+        disk.syncDirectory(target);
+    }
+
+    private void copy(SegmentInfo segment, DiskFile source, long offset) {
+        long baseOffset = segment.baseOffset();
+        if (baseOffset >= offset
+                && segment.sealed()
+                && source.sizeBytes() == segment.sizeBytes()
+                && disk.tryLink(segment.file(), segmentPath(baseOffset))) {
+            source.flush();
+            return;
+        }
+        var reader = BufferedBatchReader.onHeap(source, segment.sizeBytes());
+        long position = 0;
+        // A corrupt header ends the search, so that too much is kept instead of too little.
+        while (position < segment.sizeBytes()
+                && reader.headerAt(position) instanceof BatchValidationResult.Valid(var header)
+                && header.baseOffset() >= baseOffset
+                && header.nextOffset() <= offset) {
+            baseOffset = header.nextOffset();
+            position += header.sizeBytes();
+        }
+        copyBytes(source, position, segment.sizeBytes() - position, segmentPath(baseOffset));
+    }
+
+    private void copyBytes(DiskFile source, long position, long bytes, Path path) {
+        if (disk.usableBytes(target) < bytes) {
+            // Otherwise each retry would fill the disk for the other partitions.
+            throw new LogException.DiskFullException(path, bytes, null);
+        }
+        var buffer = ByteBuffer.allocate((int) Math.min(BUFFER_BYTES, bytes));
+        try (var copy = disk.create(path)) {
+            for (long done = 0; done < bytes; ) {
+                buffer.clear().limit((int) Math.min(buffer.capacity(), bytes - done));
+                int count = source.read(position + done, buffer);
+                if (count == 0) {
+                    break;
+                }
+                copy.write(done, buffer.flip());
+                done += count;
+            }
+            copy.flush();
+        }
+    }
+
+    private Path segmentPath(long baseOffset) {
+        return target.resolve(SegmentFileNames.of(baseOffset, SegmentFileNames.LOG));
+    }
+}

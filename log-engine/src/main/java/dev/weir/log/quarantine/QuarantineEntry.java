@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.quarantine;
+
+import dev.weir.common.StableConstants;
+import dev.weir.common.TopicIdPartition;
+
+import java.nio.file.Path;
+import java.util.OptionalLong;
+
+/// A directory with segments of one partition that are kept but not served.
+///
+/// @param timeMs when the records were quarantined, in milliseconds since the Unix epoch; empty if
+///   the directory's name does not record it
+public record QuarantineEntry(
+        TopicIdPartition partition, Reason reason, Path directory, OptionalLong timeMs) {
+
+    /// Why the records are no longer part of a replica. The names appear in directory names and in
+    /// the API.
+    @StableConstants
+    public enum Reason {
+        /// A follower truncated or reset its log after an unclean election.
+        TRUNCATED,
+        /// The log was too corrupt to open, or a salvage replaced it.
+        DAMAGED,
+        /// The replica was removed from the node after an unclean election that it had missed.
+        REMOVED,
+        /// The cluster's metadata has no record of the replica.
+        ORPHANED,
+        /// `weir discard-history` moved the replica aside.
+        DISCARDED_HISTORY
+    }
+}

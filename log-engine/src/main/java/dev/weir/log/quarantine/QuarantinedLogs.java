@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.quarantine;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.LogException;
+import dev.weir.log.checkpoint.CheckpointFile;
+import dev.weir.log.disk.Disk;
+import dev.weir.log.quarantine.QuarantineEntry.Reason;
+import dev.weir.log.segment.SegmentFileNames;
+import dev.weir.log.segment.SegmentInfo;
+
+import org.jspecify.annotations.Nullable;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+
+/// The quarantine of one data directory. Each entry is a directory named `<partition>.<milliseconds
+/// since the Unix epoch>.<reason>`, or a partition's directory in `discarded-*`. Nothing in it
+/// expires.
+///
+/// Thread-safe. All methods block on disk I/O.
+public final class QuarantinedLogs {
+
+    private static final String DISCARDED_PREFIX = "discarded-";
+    private static final Pattern NAME =
+            Pattern.compile("([^.]+)\\.(\\d{1,18})\\.(truncated|damaged|removed|orphaned)");
+
+    private final Disk disk;
+    private final Path path;
+    private volatile Runnable listener = () -> {};
+
+    /// The last listing and the changes since, so that the deletion of many partitions does not
+    /// list the data directory for each.
+    @GuardedBy("this")
+    private @Nullable List<QuarantineEntry> known;
+
+    /// A corrupt log whose replica has not been refilled yet, so that a salvage may need it.
+    ///
+    /// @param endOffset an offset that the log is known to have reached
+    public record PendingLog(QuarantineEntry entry, long endOffset) {}
+
+    /// @param path the data directory
+    public QuarantinedLogs(Disk disk, Path path) {
+        this.disk = disk;
+        this.path = path;
+    }
+
+    /// Sets the action that runs after an entry was added or removed. It must not block.
+    public void setListener(Runnable listener) {
+        this.listener = listener;
+    }
+
+    /// Reads the entries from the disk.
+    public synchronized List<QuarantineEntry> list() {
+        var entries = new ArrayList<QuarantineEntry>();
+        for (var child : disk.list(path)) {
+            if (nameOf(child).startsWith(DISCARDED_PREFIX) && disk.isDirectory(child)) {
+                disk.list(child).forEach(each -> parseDiscarded(each).ifPresent(entries::add));
+            } else {
+                parse(child).ifPresent(entries::add);
+            }
+        }
+        known = entries;
+        return List.copyOf(entries);
+    }
+
+    /// Returns the entries of a partition.
+    public synchronized List<QuarantineEntry> entriesOf(TopicIdPartition partition) {
+        return (known == null ? list() : known)
+                .stream()
+                        .filter(entry -> entry.partition().equals(partition))
+                        .filter(entry -> disk.isDirectory(entry.directory()))
+                        .toList();
+    }
+
+    private static Optional<QuarantineEntry> parse(Path directory) {
+        var name = NAME.matcher(nameOf(directory));
+        if (!name.matches()) {
+            return Optional.empty();
+        }
+        var reason = Reason.valueOf(name.group(3).toUpperCase(Locale.ROOT));
+        var timeMs = OptionalLong.of(Long.parseLong(name.group(2)));
+        return TopicIdPartition.ofDirectoryName(name.group(1))
+                .map(partition -> new QuarantineEntry(partition, reason, directory, timeMs));
+    }
+
+    private static Optional<QuarantineEntry> parseDiscarded(Path directory) {
+        return TopicIdPartition.ofDirectoryName(nameOf(directory))
+                .or(() -> parse(directory).map(QuarantineEntry::partition))
+                .map(
+                        id ->
+                                new QuarantineEntry(
+                                        id,
+                                        Reason.DISCARDED_HISTORY,
+                                        directory,
+                                        OptionalLong.empty()));
+    }
+
+    private static String nameOf(Path path) {
+        return String.valueOf(path.getFileName());
+    }
+
+    /// Moves the directory of a closed log into quarantine. Durable on return.
+    ///
+    /// @param reason any but [Reason#DISCARDED_HISTORY]
+    /// @return the new path of the directory
+    public Path add(TopicIdPartition partition, Reason reason, long nowMs) {
+        return publish(path.resolve(partition.directoryName()), partition, reason, nowMs);
+    }
+
+    /// Moves the directory of a corrupt log into quarantine, and marks it as pending until
+    /// [#markRefilled]. Durable on return.
+    ///
+    /// @param endOffset an offset that the log is known to have reached
+    /// @return the new path of the directory
+    public Path addPending(TopicIdPartition partition, long nowMs, long endOffset) {
+        var directory = path.resolve(partition.directoryName());
+        disk.createDirectories(directory);
+        marker(directory).write(ByteBuffer.allocate(Long.BYTES).putLong(endOffset).array());
+        return add(partition, Reason.DAMAGED, nowMs);
+    }
+
+    /// Adds the batches of an open log from the one that contains `offset`. The log is not changed,
+    /// and must not change meanwhile. Durable on return; a failure or a crash adds nothing.
+    ///
+    /// @param segments the log's segments, of which at least one ends above `offset`
+    /// @return the new entry's directory
+    /// @throws LogException.DiskFullException if there is no space for the part that must be copied
+    public Path addTail(
+            TopicIdPartition partition, List<SegmentInfo> segments, long offset, long nowMs) {
+        // The next start deletes a directory with this suffix.
+        var staging = unusedPath(partition, nowMs, SegmentFileNames.DELETED);
+        disk.createDirectories(staging);
+        try {
+            new LogTailCopier(disk, staging).copy(segments, offset);
+            return publish(staging, partition, Reason.TRUNCATED, nowMs);
+        } catch (LogException.DiskFullException | LogException.ResourcesExhaustedException e) {
+            if (disk.exists(staging)) {
+                disk.list(staging).forEach(disk::delete);
+                disk.delete(staging);
+            }
+            throw e;
+        }
+    }
+
+    private synchronized Path publish(
+            Path source, TopicIdPartition partition, Reason reason, long nowMs) {
+        var target = unusedPath(partition, nowMs, "." + reason.name().toLowerCase(Locale.ROOT));
+        disk.rename(source, target);
+        if (known != null) {
+            known.add(parse(target).orElseThrow());
+        }
+        listener.run();
+        disk.syncDirectory(path);
+        return target;
+    }
+
+    private Path unusedPath(TopicIdPartition partition, long nowMs, String suffix) {
+        for (long timeMs = Math.max(0, nowMs); ; timeMs++) {
+            var candidate = path.resolve(partition.directoryName() + "." + timeMs + suffix);
+            if (!disk.exists(candidate)) {
+                return candidate;
+            }
+        }
+    }
+
+    /// Takes an entry out of the quarantine by renaming it. Durable on return.
+    ///
+    /// @param target a new name in the data directory
+    /// @return `false` if the entry no longer exists
+    public synchronized boolean remove(QuarantineEntry entry, Path target) {
+        if (!disk.isDirectory(entry.directory())) {
+            return false;
+        }
+        disk.rename(entry.directory(), target);
+        if (known != null) {
+            known.remove(entry);
+        }
+        listener.run();
+        disk.syncDirectory(path);
+        var parent = Objects.requireNonNull(entry.directory().getParent());
+        if (!parent.equals(path)) {
+            disk.syncDirectory(parent);
+        }
+        return true;
+    }
+
+    /// Lists the pending logs of all partitions.
+    public synchronized List<PendingLog> pending() {
+        return pendingAmong(list());
+    }
+
+    /// Lists the pending logs of a partition.
+    public synchronized List<PendingLog> pending(TopicIdPartition partition) {
+        return pendingAmong(entriesOf(partition));
+    }
+
+    private List<PendingLog> pendingAmong(List<QuarantineEntry> entries) {
+        var pending = new ArrayList<PendingLog>();
+        for (var entry : entries) {
+            var marker = marker(entry.directory());
+            if (entry.reason() == Reason.DAMAGED && disk.exists(marker.path())) {
+                long endOffset =
+                        marker.read() instanceof CheckpointFile.ReadOutcome.Present(_, var payload)
+                                ? payload.getLong()
+                                : 0;
+                pending.add(new PendingLog(entry, endOffset));
+            }
+        }
+        return pending;
+    }
+
+    /// Records that the partition's log is complete again. Durable on return.
+    public synchronized void markRefilled(TopicIdPartition partition) {
+        pending(partition).forEach(log -> marker(log.entry().directory()).delete());
+    }
+
+    private CheckpointFile marker(Path directory) {
+        return new CheckpointFile(disk, directory, "refill-pending", "RFIL", 1);
+    }
+}

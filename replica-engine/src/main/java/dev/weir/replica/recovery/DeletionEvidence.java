@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.recovery;
+
+import java.util.Optional;
+
+/// A fact that shows that deleting some records of a replica loses nothing that is still needed.
+/// [RecordDisposer] quarantines the records for which it has none. Age and lack of disk space are
+/// not evidence.
+sealed interface DeletionEvidence {
+
+    /// The records were never committed. They are above the replica's high watermark, and a leader
+    /// lacks them although every leader since they were written had all committed records.
+    record NeverCommitted(int recordEpoch, int uncleanEpoch) implements DeletionEvidence {}
+
+    /// The current leader has every committed record of the log, except those that retention or
+    /// compaction removed, because no unclean epoch began after the log last matched a leader's.
+    record HeldByLeader(int reconciledEpoch, int uncleanEpoch) implements DeletionEvidence {}
+
+    /// The leader has compared the leader epochs of both logs, and its own contains this one.
+    record PrefixOfLeader() implements DeletionEvidence {}
+
+    /// The metadata that assigned the replica has since deleted its topic.
+    record TopicDeleted() implements DeletionEvidence {}
+
+    /// The directory has no segment data.
+    record NoRecords() implements DeletionEvidence {}
+
+    /// An operator has asked for the deletion of these files.
+    record DiscardedByOperator() implements DeletionEvidence {}
+
+    /// Returns the evidence for truncating the records that a leader lacks.
+    ///
+    /// @param offset the first offset to remove
+    /// @param recordEpoch the leader epoch in which that offset was written
+    /// @param uncleanEpoch the partition's last unclean leader epoch, or 0
+    static Optional<DeletionEvidence> forTruncation(
+            long offset, int recordEpoch, long highWatermark, int uncleanEpoch) {
+        return offset >= highWatermark && recordEpoch >= uncleanEpoch
+                ? Optional.of(new NeverCommitted(recordEpoch, uncleanEpoch))
+                : Optional.empty();
+    }
+
+    /// Returns the evidence for deleting a whole log that other replicas have replaced.
+    ///
+    /// @param reconciledEpoch see [dev.weir.log.PartitionLog#reconciledEpoch]
+    static Optional<DeletionEvidence> forReplacedLog(int reconciledEpoch, int uncleanEpoch) {
+        return reconciledEpoch >= uncleanEpoch
+                ? Optional.of(new HeldByLeader(reconciledEpoch, uncleanEpoch))
+                : Optional.empty();
+    }
+}

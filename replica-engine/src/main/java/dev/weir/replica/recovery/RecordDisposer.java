@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.recovery;
+
+import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.LogDirectory;
+import dev.weir.log.PartitionLog;
+import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.ProducerStates;
+import dev.weir.log.quarantine.QuarantineEntry;
+import dev.weir.log.quarantine.QuarantineEntry.Reason;
+import dev.weir.log.salvage.LogRebuilder;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/// Decides whether the records that a replica gives up are deleted or quarantined, and does it (ADR
+/// 0044). It deletes only with [DeletionEvidence]. Otherwise the records are durably in quarantine
+/// before the log changes. No other class may truncate, reset, replace or delete a log.
+///
+/// Stateless. All methods block on the disk, are durable on return, and throw
+/// [dev.weir.log.LogException] if it fails. After a `DiskFullException`, a call may be repeated.
+/// `uncleanEpoch` is the partition's last unclean leader epoch, or 0, and `nowMs` the wall-clock
+/// time.
+public final class RecordDisposer {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RecordDisposer.class);
+
+    private RecordDisposer() {}
+
+    /// Truncates a follower's log where it diverges from the leader's.
+    ///
+    /// @return the new log end offset; see [PartitionLog#truncateTo]
+    public static long truncate(
+            PartitionLog log, long offset, long highWatermark, int uncleanEpoch, long nowMs) {
+        if (hasRecordsFrom(log, offset)) {
+            int epoch = log.epochs().epochAt(offset).orElse(0);
+            var evidence =
+                    DeletionEvidence.forTruncation(offset, epoch, highWatermark, uncleanEpoch);
+            quarantineUnless(evidence, log, offset, nowMs);
+        }
+        return log.truncateTo(offset);
+    }
+
+    /// Empties a follower's log and restarts it at the leader's log start offset; see [PartitionLog#resetTo].
+    public static void reset(
+            PartitionLog log,
+            ReplicaMessage.Reset reset,
+            LeaderEpochHistory history,
+            ProducerStates states,
+            int uncleanEpoch,
+            long nowMs) {
+        if (hasRecordsFrom(log, log.logStartOffset())) {
+            var evidence = reset.isRecopy() ? Optional.<DeletionEvidence>of(new DeletionEvidence.PrefixOfLeader()) : DeletionEvidence.forReplacedLog(log.reconciledEpoch(), uncleanEpoch);
+            quarantineUnless(evidence, log, log.logStartOffset(), nowMs);
+        }
+        log.resetTo(reset.logStart(), history, states, reset.purgeOffset());
+    }
+
+    /// An incomplete truncation is a retry, whose first attempt has already decided.
+    private static boolean hasRecordsFrom(PartitionLog log, long offset) {
+        return !log.isTruncationIncomplete() && offset < log.logEndOffset();
+    }
+
+    private static void quarantineUnless(
+            Optional<DeletionEvidence> evidence, PartitionLog log, long offset, long nowMs) {
+        var records = "offsets %d to %d".formatted(offset, log.logEndOffset() - 1);
+        if (evidence.isPresent()) {
+            logDeletion(log.partition(), records, evidence.get());
+        } else {
+            logQuarantine(log.partition(), records, log.quarantineFrom(offset, nowMs));
+        }
+    }
+
+    /// Removes a replica that the metadata no longer assigns to the directory. That metadata must
+    /// descend from the one that assigned it. The log's writer must not be running.
+    ///
+    /// @param uncleanEpoch empty if the topic was deleted, which also deletes what this history has
+    ///   quarantined for the partition
+    public static void removeReplica(
+            LogDirectory directory, TopicIdPartition id, OptionalInt uncleanEpoch, long nowMs) {
+        if (uncleanEpoch.isEmpty()) {
+            var evidence = new DeletionEvidence.TopicDeleted();
+            for (var entry : directory.quarantine().entriesOf(id)) {
+                if (entry.reason() != Reason.ORPHANED
+                        && entry.reason() != Reason.DISCARDED_HISTORY) {
+                    delete(directory, entry, evidence);
+                }
+            }
+            delete(directory, id, evidence);
+            return;
+        }
+        int unclean = uncleanEpoch.getAsInt();
+        onRefilled(directory, id, unclean);
+        var evidence = DeletionEvidence.forReplacedLog(directory.reconciledEpoch(id), unclean);
+        deleteOrQuarantine(directory, id, evidence, Reason.REMOVED, nowMs);
+    }
+
+    /// Moves a replica that the metadata has no record of out of the way of a new one.
+    public static void removeOrphan(LogDirectory directory, TopicIdPartition id, long nowMs) {
+        directory.quarantine().markRefilled(id);
+        deleteOrQuarantine(directory, id, Optional.empty(), Reason.ORPHANED, nowMs);
+    }
+
+    private static void deleteOrQuarantine(
+            LogDirectory directory,
+            TopicIdPartition id,
+            Optional<DeletionEvidence> evidence,
+            Reason reason,
+            long nowMs) {
+        if (evidence.isPresent()) {
+            delete(directory, id, evidence.get());
+        } else if (!directory.hasSegments(id)) {
+            delete(directory, id, new DeletionEvidence.NoRecords());
+        } else {
+            logQuarantine(id, "the replica", directory.quarantineReplica(id, reason, nowMs));
+        }
+    }
+
+    /// Decides on the corrupt logs of a partition once an in-sync replica has replaced them.
+    public static void onRefilled(LogDirectory directory, TopicIdPartition id, int uncleanEpoch) {
+        for (var log : directory.quarantine().pending(id)) {
+            DeletionEvidence.forReplacedLog(directory.reconciledEpoch(log.entry()), uncleanEpoch)
+                    .or(() -> ifEmpty(directory, log.entry()))
+                    .ifPresent(evidence -> delete(directory, log.entry(), evidence));
+        }
+        directory.quarantine().markRefilled(id);
+    }
+
+    /// Replaces a closed log with a salvaged one. A salvage may drop intact batches, so the
+    /// segments that it does not reuse stay in quarantine.
+    public static void installSalvaged(
+            LogDirectory directory, TopicIdPartition id, LogRebuilder staged, long nowMs) {
+        directory.install(id, staged, nowMs);
+        for (var entry : directory.quarantine().entriesOf(id)) {
+            if (entry.reason() == Reason.DAMAGED) {
+                ifEmpty(directory, entry).ifPresent(it -> delete(directory, entry, it));
+            }
+        }
+    }
+
+    private static Optional<DeletionEvidence> ifEmpty(
+            LogDirectory directory, QuarantineEntry entry) {
+        return directory.reader(entry).sizeBytes() == 0
+                ? Optional.of(new DeletionEvidence.NoRecords())
+                : Optional.empty();
+    }
+
+    /// Deletes an entry of the quarantine at an operator's request.
+    public static void discard(LogDirectory directory, QuarantineEntry entry) {
+        delete(directory, entry, new DeletionEvidence.DiscardedByOperator());
+    }
+
+    /// Deletes an orphaned partition at an operator's request.
+    public static void discardOrphan(LogDirectory directory, TopicIdPartition id) {
+        delete(directory, id, new DeletionEvidence.DiscardedByOperator());
+    }
+
+    private static void delete(
+            LogDirectory directory, TopicIdPartition id, DeletionEvidence evidence) {
+        directory.delete(id);
+        logDeletion(id, "the replica", evidence);
+    }
+
+    private static void delete(
+            LogDirectory directory, QuarantineEntry entry, DeletionEvidence evidence) {
+        directory.deleteQuarantined(entry);
+        logDeletion(entry.partition(), entry.directory().toString(), evidence);
+    }
+
+    private static void logDeletion(
+            TopicIdPartition id, String records, DeletionEvidence evidence) {
+        LOG.atInfo()
+                .addKeyValue("partition", id)
+                .addKeyValue("evidence", evidence)
+                .log("Deleting {}", records);
+    }
+
+    private static void logQuarantine(TopicIdPartition id, String records, Path entry) {
+        LOG.atWarn()
+                .addKeyValue("partition", id)
+                .log(
+                        "Quarantined {} in {}, which may be the last copy of committed records; see"
+                                + " 'weir quarantine list'",
+                        records,
+                        entry);
+    }
+}

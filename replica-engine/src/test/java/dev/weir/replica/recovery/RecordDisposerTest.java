@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.recovery;
+
+import static dev.weir.log.LogFixture.PARTITION;
+import static dev.weir.log.LogFixture.batch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.log.LogDirectory;
+import dev.weir.log.LogException;
+import dev.weir.log.LogFixture;
+import dev.weir.log.PartitionLog;
+import dev.weir.log.disk.RealDisk;
+import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.ProducerStates;
+import dev.weir.log.quarantine.QuarantineReader;
+import dev.weir.log.sim.CrashPolicy;
+import dev.weir.log.sim.SimulatedCrash;
+import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.record.RecordBatches;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.stream.LongStream;
+
+/// Tests when records are deleted and when they are quarantined. The log has the offsets 0 to 9 in
+/// leader epoch 2 and 10 to 29 in epoch 4, in several segments.
+class RecordDisposerTest {
+
+    private static final Path DATA = Path.of("/data");
+    private static final int END = 30;
+
+    private final SimulatedDisk disk = new SimulatedDisk();
+    private final LogFixture fixture = LogFixture.formatted(disk, DATA);
+    private final LogDirectory directory = fixture.open();
+    private final PartitionLog log = filled(directory);
+
+    private static PartitionLog filled(LogDirectory directory) {
+        var log = LogFixture.log(directory);
+        for (int offset = 0; offset < END; offset++) {
+            log.append(batch("x".repeat(200), 1), offset < 10 ? 2 : 4, 0);
+        }
+        LogFixture.flush(log);
+        return log;
+    }
+
+    private static List<Long> quarantined(LogDirectory directory) {
+        var offsets = new ArrayList<Long>();
+        for (var entry : directory.quarantine().list()) {
+            for (var next = Optional.of(QuarantineReader.Cursor.START); next.isPresent(); ) {
+                var page = directory.reader(entry).read(next.get());
+                assertThat(page.skipped()).isEmpty();
+                RecordBatches.in(page.batches()).forEach(it -> offsets.add(it.baseOffset()));
+                next = page.next();
+            }
+        }
+        return offsets;
+    }
+
+    private static List<Long> from(long offset) {
+        return LongStream.range(offset, END).boxed().toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"12, 12, 0, 30", "12, 5, 4, 30", "12, 5, 5, 12", "12, 13, 0, 12", "9, 5, 3, 9"})
+    void truncationQuarantinesUnlessTheRecordsWereNeverCommitted(
+            long offset, long highWatermark, int uncleanEpoch, long firstQuarantined) {
+        assertThat(RecordDisposer.truncate(log, offset, highWatermark, uncleanEpoch, 1))
+                .isEqualTo(offset);
+
+        assertThat(quarantined(directory)).isEqualTo(from(firstQuarantined));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 30", "4, 30", "5, 0"})
+    void resetQuarantinesOnlyALogThatMissedAnUncleanEpoch(int uncleanEpoch, long firstQuarantined) {
+        var states = new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, 50);
+
+        RecordDisposer.reset(log, 50, LeaderEpochHistory.empty(), states, uncleanEpoch, 1);
+
+        assertThat(log.logStartOffset()).isEqualTo(50);
+        assertThat(quarantined(directory)).isEqualTo(from(firstQuarantined));
+    }
+
+    @Test
+    void powerLossAtAnyStepLeavesEachRecordInTheLogOrInQuarantine() {
+        boolean isComplete = false;
+        for (int step = 1; !isComplete; step++) {
+            var crashing = new SimulatedDisk();
+            var files = LogFixture.formatted(crashing, DATA);
+            var truncated = filled(files.open());
+            crashing.crashAt(crashing.operations() + step);
+            try {
+                RecordDisposer.truncate(truncated, 3, END, 5, 1);
+                isComplete = true;
+            } catch (SimulatedCrash _) {
+                // The checks below apply to every outcome.
+            }
+            for (var policy : List.of(CrashPolicy.none(), CrashPolicy.random(step))) {
+                var reopened = files.on(crashing.crashed(policy)).open();
+                if (LogFixture.log(reopened).logEndOffset() < END) {
+                    assertThat(quarantined(reopened)).as("step %d", step).isEqualTo(from(3));
+                }
+            }
+        }
+    }
+
+    @Test
+    void truncationWaitsForDiskSpace() {
+        disk.limitTo(1);
+        assertThatThrownBy(() -> RecordDisposer.truncate(log, 3, END, 5, 1))
+                .isInstanceOf(LogException.DiskFullException.class);
+        assertThat(log.logEndOffset()).isEqualTo(END);
+        assertThat(directory.quarantine().list()).isEmpty();
+
+        disk.limitTo(1 << 30);
+        RecordDisposer.truncate(log, 3, END, 5, 1);
+
+        assertThat(quarantined(directory)).isEqualTo(from(3));
+    }
+
+    @Test
+    void wholeSegmentsAreLinkedAndSurviveTheTruncation(@TempDir Path path) throws IOException {
+        try (var real = LogFixture.formatted(new RealDisk(), path).open();
+                var realLog = filled(real)) {
+            var segment = realLog.segments().get(1).file();
+            var inode = Files.getAttribute(segment, "unix:ino");
+
+            RecordDisposer.truncate(realLog, 3, END, 5, 1);
+
+            var entry = real.quarantine().list().getFirst().directory();
+            assertThat(Files.getAttribute(entry.resolve(segment.getFileName()), "unix:ino"))
+                    .isEqualTo(inode);
+            assertThat(quarantined(real)).isEqualTo(from(3));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 30", "4, 30", "5, 0"})
+    void reassignmentQuarantinesOnlyAReplicaThatMissedAnUncleanEpoch(
+            int uncleanEpoch, long firstQuarantined) {
+        RecordDisposer.removeReplica(directory, PARTITION, OptionalInt.of(uncleanEpoch), 1);
+
+        var reopened = fixture.on(disk.crashed(CrashPolicy.none())).open();
+        assertThat(reopened.partitions()).isEmpty();
+        assertThat(quarantined(reopened)).isEqualTo(from(firstQuarantined));
+    }
+
+    @Test
+    void idleReplicaThatMatchedTheUncleanLeaderIsDeletedAfterARestart() {
+        log.markReconciled(5);
+        log.checkpointReconciledEpoch();
+        var restarted = fixture.on(disk.restarted()).open();
+
+        RecordDisposer.removeReplica(restarted, PARTITION, OptionalInt.of(5), 1);
+
+        assertThat(restarted.partitions()).isEmpty();
+        assertThat(restarted.quarantine().list()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 30", "4, 30", "5, 0"})
+    void refillDeletesACorruptLogUnlessItMissedAnUncleanEpoch(
+            int uncleanEpoch, long firstQuarantined) {
+        log.close();
+        directory.quarantineLog(PARTITION, 1);
+
+        RecordDisposer.onRefilled(directory, PARTITION, uncleanEpoch);
+
+        assertThat(quarantined(directory)).isEqualTo(from(firstQuarantined));
+        assertThat(directory.quarantine().pending()).isEmpty();
+    }
+
+    @Test
+    void topicDeletionEmptiesTheQuarantineExceptForOrphans() {
+        log.close();
+        RecordDisposer.removeOrphan(directory, PARTITION, 1);
+        RecordDisposer.truncate(filled(directory), 3, END, 5, 1);
+
+        RecordDisposer.removeReplica(directory, PARTITION, OptionalInt.empty(), 1);
+
+        assertThat(directory.partitions()).isEmpty();
+        assertThat(quarantined(directory)).isEqualTo(from(0));
+    }
+}
