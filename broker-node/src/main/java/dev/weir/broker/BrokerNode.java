@@ -341,6 +341,7 @@ public final class BrokerNode implements AutoCloseable {
                 new NodeGauges.Sources(
                         state, data, source, assignedOffset, stallMonitor::oldestWorkMs, gc));
         var retention = new RetentionWarningMonitor(config, data, problems);
+        data.quarantine().setListener(retention::checkQuarantine);
         services =
                 createServices(
                         data,
@@ -563,7 +564,7 @@ public final class BrokerNode implements AutoCloseable {
                         peers,
                         data.partitions(),
                         data,
-                        retention::checkOrphans,
+                        retention::checkQuarantine,
                         data.paths(),
                         assignedOffset,
                         data::flushActivity,

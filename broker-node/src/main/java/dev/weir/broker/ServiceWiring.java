@@ -7,6 +7,7 @@ import dev.weir.broker.admin.CommandSubmitter;
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.admin.ElectionPreviewService;
 import dev.weir.broker.admin.NodeStorageService;
+import dev.weir.broker.admin.QuarantineService;
 import dev.weir.broker.admin.RetentionChangeGuard;
 import dev.weir.broker.admin.SalvageService;
 import dev.weir.broker.admin.VoterChangeService;
@@ -168,7 +169,7 @@ public final class ServiceWiring implements AutoCloseable {
     /// @param peers the connections to other nodes
     /// @param partitions the replicas on this node
     /// @param storage the node's data directories
-    /// @param onOrphansDeleted runs after orphaned partitions have been deleted from them
+    /// @param onQuarantineDiscarded runs after quarantined records have been deleted from them
     /// @param directories the paths of the open data directories by id, the main one first
     /// @param assignedOffset the metadata offset that has been applied to the replicas
     /// @param flushes the running and the recent flushes of the data directories
@@ -182,7 +183,7 @@ public final class ServiceWiring implements AutoCloseable {
             PeerChannels peers,
             PartitionRegistry partitions,
             DataDirectories storage,
-            Runnable onOrphansDeleted,
+            Runnable onQuarantineDiscarded,
             Map<UUID, Path> directories,
             AppliedOffsetTracker assignedOffset,
             Supplier<FlushActivity> flushes,
@@ -461,13 +462,15 @@ public final class ServiceWiring implements AutoCloseable {
             ReassignmentService reassignments) {
         var metadata = dependencies.metadata();
         var storage =
-                new NodeStorageService(
+                new NodeStorageService(nodeId, metadata, access, peers, dependencies.storage());
+        var quarantine =
+                new QuarantineService(
                         nodeId,
                         metadata,
                         access,
                         peers,
-                        dependencies.storage(),
-                        dependencies.onOrphansDeleted());
+                        dependencies.storage().quarantine(),
+                        dependencies.onQuarantineDiscarded());
         var deletions = new RetentionChangeGuard(metadata, access, configs, adminServices, storage);
         var salvage =
                 new SalvageService(
@@ -475,21 +478,14 @@ public final class ServiceWiring implements AutoCloseable {
         var calls = calls("admin");
         services.add(
                 new AdminGrpcHandler(
-                                calls,
-                                metadataReads,
-                                adminServices,
-                                deletions,
-                                electionPreviews,
-                                salvage,
-                                storage)
+calls, metadataReads, adminServices, deletions, electionPreviews, salvage, quarantine)
                         .bindService());
         services.add(SecurityGrpcHandler.bind(adminServices, calls));
         internalServices.addAll(
                 new InternalAdminGrpcHandler(
                                 status,
                                 reassignments,
-                                electionPreviews,
-                                storage,
+electionPreviews, storage, quarantine,
                                 salvage,
                                 calls("status"),
                                 calls)

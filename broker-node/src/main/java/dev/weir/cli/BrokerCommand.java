@@ -20,14 +20,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/// The `weir broker` command group, which manages the dynamic configuration and orphaned partitions
-/// of one node.
+/// The `weir broker` command group, which manages the dynamic configuration of one node.
 @Command(
         name = "broker",
         mixinStandardHelpOptions = true,
-        description =
-                "Shows and changes one node's dynamic configuration, and deletes its orphaned"
-                        + " partitions.")
+        description = "Shows and changes one node's dynamic configuration.")
 final class BrokerCommand extends Subcommand.Group {
 
     /// The configuration key that moves partition leadership off a node and keeps it off.
@@ -36,9 +33,7 @@ final class BrokerCommand extends Subcommand.Group {
     @Override
     List<Subcommand> subcommands() {
         return List.of(
-                new Subcommand("describe", Describe::new),
-                new Subcommand("alter", Alter::new),
-                new Subcommand("delete-orphans", DeleteOrphansCommand::new));
+                new Subcommand("describe", Describe::new), new Subcommand("alter", Alter::new));
     }
 
     /// `weir broker describe`.

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.client.Producer;
-import dev.weir.client.ProducerConfig;
-import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.RealDisk;
@@ -24,8 +21,6 @@ import picocli.CommandLine.Parameters;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /// The `weir log restore` command, which reads the records in a partition directory and produces
@@ -33,8 +28,8 @@ import java.util.function.Consumer;
 @Command(
         name = "restore",
         description = {
-            "Appends the records of a partition directory that no node writes to, such as an"
-                    + " orphaned one, to a topic. The directory is only read.",
+            "Appends the records of a partition directory that no node writes to, such as one on"
+                    + " the disk of a lost cluster, to a topic. The directory is only read.",
             "Keys, values, headers, timestamps and order are preserved; offsets are not. Running it"
                     + " twice appends the records twice.",
             "Records of transactions that the directory does not show as committed are skipped."
@@ -64,7 +59,6 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
                     "The target partition. Default: the partition number in the directory's name.")
     private @Nullable Integer partition;
 
-    private final AtomicReference<Throwable> failure = new AtomicReference<>();
     private Consumer<Record> sink = _ -> {};
     private final TransactionOutcomes outcomes = new TransactionOutcomes();
     private long records;
@@ -84,23 +78,15 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
         if (id.isEmpty() || !Files.isDirectory(directory)) {
             throw new CommandFailedException(
                     directory
-                            + " is not a partition directory: use a path that 'weir broker"
-                            + " delete-orphans NODE --dry-run' lists");
+                            + " is not a partition directory: for quarantined records, use"
+                            + " 'weir quarantine restore'");
         }
-        int target =
-                PartitionArgumentResolver.partitions(
-                                client, topic, partition == null ? id.get().partition() : partition)
-                        .getFirst()
-                        .partition();
-        findOutcomes();
-        try (var producer = client.producer(ProducerConfig.DEFAULT)) {
-            sink = record -> send(producer, target, record);
+        int target = partition == null ? id.get().partition() : partition;
+        try (var restorer = new RecordRestorer(client, topic, target)) {
+            findOutcomes();
+            sink = restorer::send;
             LogInspector.inspect(new RealDisk(), directory, this);
-            while (!producer.flush(Duration.ofSeconds(1))) {
-                requireNoFailure();
-            }
         }
-        requireNoFailure();
         out().println(
                         isJsonOutput()
                                 ? JsonBuilder.object()
@@ -147,30 +133,6 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
                 });
     }
 
-    private void send(Producer producer, int target, Record record) {
-        requireNoFailure();
-        var copy =
-                new ProducerRecord(
-                        topic,
-                        target,
-                        record.keyBytes(),
-                        record.valueBytes(),
-                        record.headers(),
-                        record.timestampMs() < 0 ? null : record.timestampMs());
-        var _ = producer.send(copy).whenComplete((_, cause) -> failure.compareAndSet(null, cause));
-        records++;
-    }
-
-    private void requireNoFailure() {
-        var cause = failure.get();
-        if (cause != null) {
-            throw new CommandFailedException(
-                    "a record was not written, so the copy in %s is incomplete: %s"
-                            .formatted(topic, cause.getMessage()),
-                    cause);
-        }
-    }
-
     @Override
     public void batch(InspectedBatch header, RecordBatch batch) {
         if (batch.isControl()) {
@@ -184,6 +146,7 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
             var reader = RecordReader.open(batch);
             while (reader.hasNext()) {
                 sink.accept(reader.next());
+                records++;
             }
         } catch (RecordFormatException e) {
             problem(header.file(), header.position(), "records: " + e.getMessage());

@@ -145,6 +145,7 @@ public final class Weir extends Subcommand.Group {
                 new Subcommand("quota", QuotaCommand::new),
                 new Subcommand("broker", BrokerCommand::new),
                 new Subcommand("log", LogCommand::new),
+                new Subcommand("quarantine", QuarantineCommand::new),
                 new Subcommand("discard-history", DiscardHistoryCommand::new),
                 new Subcommand("recover-quorum", RecoverQuorumCommand::new),
                 new Subcommand("backup", BackupCommand::new),

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 
 import java.net.Socket;
 import java.nio.channels.SocketChannel;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
@@ -234,5 +235,30 @@ class BrokerArchitectureTest {
                 .because(
                         "only the partition's event processor may access the replica state machine")
                 .check(CLASSES);
+    }
+
+    @Test
+    void brokerDoesNotDestroyRecordsItself() {
+        var destructive =
+                Set.of(
+                        "PartitionLog.truncateTo",
+                        "PartitionLog.resetTo",
+                        "LogDirectory.delete",
+                        "LogDirectory.deleteQuarantined",
+                        "LogDirectory.install",
+                        "QuarantinedLogs.remove");
+        var callers =
+                CLASSES.stream()
+                        .flatMap(type -> type.getCodeUnitAccessesFromSelf().stream())
+                        .filter(
+                                call ->
+                                        destructive.contains(
+                                                call.getTargetOwner().getSimpleName()
+                                                        + "."
+                                                        + call.getName()))
+                        .map(call -> call.getOriginOwner().getSimpleName())
+                        .distinct();
+
+        assertThat(callers).as("classes that destroy records; see ADR 0044").isEmpty();
     }
 }

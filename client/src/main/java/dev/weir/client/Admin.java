@@ -16,7 +16,6 @@ import dev.weir.api.v1.ClusterStatusServiceGrpc;
 import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.DeleteGroupRequest;
-import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
 import dev.weir.api.v1.DeleteRecordsRequest;
 import dev.weir.api.v1.DeleteTopicRequest;
 import dev.weir.api.v1.DescribeClusterRequest;
@@ -27,6 +26,7 @@ import dev.weir.api.v1.DescribeQuorumRequest;
 import dev.weir.api.v1.DescribeReplicasRequest;
 import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.DescribeTransactionRequest;
+import dev.weir.api.v1.DiscardQuarantineRequest;
 import dev.weir.api.v1.ElectLeadersRequest;
 import dev.weir.api.v1.ElectionType;
 import dev.weir.api.v1.ExplainClusterRequest;
@@ -57,14 +57,17 @@ import dev.weir.api.v1.ListConnectionsResponse;
 import dev.weir.api.v1.ListGroupsRequest;
 import dev.weir.api.v1.ListLossesRequest;
 import dev.weir.api.v1.ListLossesResponse;
+import dev.weir.api.v1.ListQuarantineRequest;
+import dev.weir.api.v1.ListQuarantineResponse;
 import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.ListTransactionsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.MetadataServiceGrpc.MetadataServiceBlockingStub;
 import dev.weir.api.v1.NodeDescription;
-import dev.weir.api.v1.OrphanedPartition;
 import dev.weir.api.v1.PartitionRef;
 import dev.weir.api.v1.ProducerIdentity;
+import dev.weir.api.v1.ReadQuarantineRequest;
+import dev.weir.api.v1.ReadQuarantineResponse;
 import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.RemoveBrokerRequest;
 import dev.weir.api.v1.RemoveVoterRequest;
@@ -323,21 +326,28 @@ public final class Admin {
         return mutate(stub -> stub.alterConfigs(request));
     }
 
-    /// Lists, and optionally deletes, a node's orphaned partition directories: those created under
-    /// an earlier metadata log, which the current metadata does not include.
+    /// Lists the records that nodes keep in quarantine because they may be the last copy. The
+    /// response names the nodes that did not respond.
     ///
-    /// @param topicIds the topics to select; empty selects all
-    /// @param allowDeletion whether to delete the directories, which cannot be undone
-    /// @return the selected directories
-    public List<OrphanedPartition> deleteOrphanedPartitions(
-            int nodeId, List<String> topicIds, boolean allowDeletion) {
-        var request =
-                DeleteOrphanedPartitionsRequest.newBuilder()
-                        .setNodeId(nodeId)
-                        .addAllTopicIds(topicIds)
-                        .setAllowDeletion(allowDeletion)
-                        .build();
-        return mutate(stub -> stub.deleteOrphanedPartitions(request)).getPartitionsList();
+    /// @param nodeId the only node to list, or 0 for all
+    public ListQuarantineResponse listQuarantine(int nodeId) {
+        var request = ListQuarantineRequest.newBuilder().setNodeId(nodeId).build();
+        return rpc.query(AdminServiceGrpc::newBlockingStub, stub -> stub.listQuarantine(request));
+    }
+
+    /// Reads a page of a quarantine entry. Its batches include transaction markers and aborted
+    /// records.
+    ///
+    /// @param pageToken empty for the first page; otherwise from the previous response
+    public ReadQuarantineResponse readQuarantine(String id, String pageToken) {
+        var request = ReadQuarantineRequest.newBuilder().setId(id).setPageToken(pageToken).build();
+        return rpc.query(AdminServiceGrpc::newBlockingStub, stub -> stub.readQuarantine(request));
+    }
+
+    /// Deletes a quarantine entry, which cannot be undone.
+    public void discardQuarantine(String id) {
+        var request = DiscardQuarantineRequest.newBuilder().setId(id).build();
+        var _ = mutate(stub -> stub.discardQuarantine(request));
     }
 
     /// Returns the cluster id, the active controller and the registered brokers, from the metadata

@@ -128,9 +128,7 @@ class CorruptLogRepairTest {
 
         await().until(() -> isr("refused") == 3);
         assertThat(Files.size(segment)).isGreaterThan(VALUE_BYTES);
-        try (var entries = Files.list(segment.getParent().getParent())) {
-            assertThat(entries.map(Path::toString)).anyMatch(name -> name.endsWith(".damaged"));
-        }
+        await().until(() -> client.admin().listQuarantine(node).getEntriesCount() == 0);
     }
 
     private static void fill(String topic) throws Exception {

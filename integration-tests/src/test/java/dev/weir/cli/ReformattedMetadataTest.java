@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.UUID;
 import java.util.stream.Stream;
 
 /// Tests that a node keeps its records when its metadata directory is reformatted, by following the
@@ -75,20 +74,23 @@ class ReformattedMetadataTest {
                     CliRunResult.await(
                             () -> run(node, "cluster health"), out -> out.contains("ORPHANED"));
             assertThat(health).contains("1 partition(s) in " + config.dataDir());
-            var listing = run(node, "broker delete-orphans 1 --dry-run").succeeded().strip();
-            var orphan = Path.of(listing.substring(listing.indexOf(config.dataDir().toString())));
+            var listing = run(node, "quarantine list --output json").succeeded();
+            var id = listing.replaceFirst("(?s).*\"id\":\"([^\"]+)\".*", "$1");
+            var orphan = Path.of(listing.replaceFirst("(?s).*\"path\":\"([^\"]+)\".*", "$1"));
+            assertThat(listing).contains("\"reason\":\"orphaned\"", "\"endOffset\":2");
 
             run(node, "topic create orders --partitions 1 --config retention.ms=-1").succeeded();
-            assertThat(run(node, "log restore " + orphan + " --topic orders").succeeded())
+            assertThat(run(node, "quarantine restore " + id + " --topic orders").succeeded())
                     .contains("restored 2 record(s)");
             assertThat(storedRecords(node))
                     .as("the orphan and its copy")
                     .isEqualTo(Stream.concat(written.stream(), written.stream()).toList());
 
-            assertThat(run(node, "broker delete-orphans 1").exitCode()).isEqualTo(1);
-            run(node, "broker delete-orphans 1 --yes --topic-id " + UUID.randomUUID()).succeeded();
+            assertThat(run(node, "quarantine discard " + id).exitCode()).isEqualTo(1);
+            assertThat(run(node, "quarantine discard --yes 1-000000000000").exitCode())
+                    .isEqualTo(1);
             assertThat(orphan).isDirectory();
-            run(node, "broker delete-orphans 1 --yes").succeeded();
+            run(node, "quarantine discard --yes " + id).succeeded();
             assertThat(orphan).doesNotExist();
             CliRunResult.await(() -> run(node, "cluster health"), out -> out.startsWith("healthy"));
         }

@@ -210,7 +210,7 @@ class RetentionCommandsTest {
     @Test
     void partitionWithoutALeaderIsUnknownAndNeedsConfirmation() {
         run("topic create offline --partitions 3 --replication-factor 1").succeeded();
-        assertThat(run("broker delete-orphans 3 --dry-run").succeeded()).hasLineCount(1);
+        assertThat(run("quarantine list --node 3").succeeded()).hasLineCount(1);
         cluster.stop(3);
         try {
             CliRunResult.await(() -> run("topic describe offline"), out -> out.contains(" none "));
@@ -223,7 +223,7 @@ class RetentionCommandsTest {
             assertThat(result)
                     .contains("unknown", "1 partition(s) have no responding leader")
                     .doesNotContain("altered");
-            assertThat(run("broker delete-orphans 3 --dry-run").err()).contains("NODE_UNREACHABLE");
+            assertThat(run("quarantine list").err()).contains("node(s) [3] is unknown");
         } finally {
             cluster.start(3);
             cluster.deleteTopic("offline");

@@ -181,6 +181,25 @@ class TransactionToolsTest {
                 });
     }
 
+    @Test
+    void quarantineExportLeavesOutMarkersAndMarksUncommittedRecords() throws IOException {
+        topicWithBothOutcomes("aside");
+        var directory = partitionDirectory(source.admin().describeTopic("aside").id());
+        var entry = Files.createDirectory(Path.of(directory + ".1.truncated"));
+        var segment = "00000000000000000000.log";
+        Files.copy(directory.resolve(segment), entry.resolve(segment));
+        var id = source.admin().listQuarantine(0).getEntries(0).getId();
+        var export = "quarantine export %s --bootstrap %s".formatted(id, from);
+
+        var committed = CliRunResult.of(export);
+        var all = CliRunResult.of(export + " --include-uncommitted").succeeded();
+        source.admin().discardQuarantine(id);
+
+        assertThat(committed.succeeded()).hasLineCount(1).doesNotContain("\"committed\":false");
+        assertThat(committed.err()).contains("skipped 1 record(s)");
+        assertThat(all).hasLineCount(2).containsOnlyOnce("\"committed\":false");
+    }
+
     private static Path partitionDirectory(String topicId) {
         try (var paths = Files.walk(nodes.resolve("source"), 2)) {
             return paths.filter(

@@ -125,6 +125,9 @@ class DivergedMetadataIT {
         discard(2).assertSucceeded();
         start(2);
 
+        awaitCluster("health reports the discarded replicas")
+                .until(() -> health().contains("RECORDS_QUARANTINED"));
+        cluster.run("quarantine", "discard", "--all", "--node", "2", "--yes").assertSucceeded();
         awaitCluster("health is green")
                 .until(() -> cluster.run("cluster", "health").exitCode() == 0);
         cluster.node(1).kill();

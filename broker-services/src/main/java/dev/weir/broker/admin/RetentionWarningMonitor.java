@@ -12,9 +12,12 @@ import dev.weir.broker.problem.core.Severity;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
+import dev.weir.metadata.config.ConfigUnit;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.storage.DataDirectories;
+import dev.weir.replica.storage.NodeQuarantine;
 import dev.weir.replica.storage.OrphanedPartition;
 
 import org.slf4j.Logger;
@@ -27,19 +30,24 @@ import java.util.Map;
 import java.util.Optional;
 
 /// Warns the operator when this node keeps or deletes records differently than they may expect (ADR
-/// 0029). It reports three conditions in the log and as health problems: partition directories that
-/// are unknown to the cluster metadata (orphans), topic defaults in the configuration file that are
-/// ignored, and default retention that is suspended.
+/// 0029). It reports four conditions in the log and as health problems: quarantined records,
+/// partition directories that are unknown to the cluster metadata (orphans), topic defaults in the
+/// configuration file that are ignored, and default retention that is suspended.
 ///
 /// Thread-safe.
 public final class RetentionWarningMonitor {
 
     private static final Logger LOG = LoggerFactory.getLogger(RetentionWarningMonitor.class);
 
+    private static final String QUARANTINE_REMEDY =
+            "List them with 'weir quarantine list'. Save the records that you need with 'weir"
+                + " quarantine export' or 'weir quarantine restore', then delete them with 'weir"
+                + " quarantine discard'.";
+
     private final BrokerConfig config;
     private final DataDirectories data;
     private final NodeProblemRegistry problems;
-    private final Object orphanCheck = new Object();
+    private final Object quarantineCheck = new Object();
 
     @GuardedBy("this")
     private final Map<HealthCode, NodeProblem> raised = new EnumMap<>(HealthCode.class);
@@ -54,6 +62,12 @@ public final class RetentionWarningMonitor {
     /// Evaluates a metadata image that this node's replicas have applied. Does not wait for the
     /// disk.
     public void onImage(ClusterImage image) {
+        data.quarantine()
+                .setUncleanEpochs(
+                        id ->
+                                image.topics().partition(id).stream()
+                                        .mapToInt(PartitionState::uncleanEpoch)
+                                        .findAny());
         TopicDefaults.metadataId(image)
                 .ifPresent(
                         id ->
@@ -61,7 +75,7 @@ public final class RetentionWarningMonitor {
                                         id,
                                         image.offset(),
                                         partition -> isReassigned(image, partition),
-                                        this::checkOrphans));
+                                        this::checkQuarantine));
         var unreported = TopicDefaults.unreportedBrokers(image);
         // Ignore this node, whose own report is still in flight during startup.
         boolean isPending =
@@ -122,16 +136,29 @@ public final class RetentionWarningMonitor {
                                 .formatted(command)));
     }
 
-    /// Evaluates the node's orphaned partitions. May wait for the disk.
-    public void checkOrphans() {
+    /// Evaluates the node's quarantine, including its orphaned partitions. May wait for the disk.
+    public void checkQuarantine() {
         // Use a separate lock, because onImage needs this object's monitor and must not wait for
         // the disk.
-        synchronized (orphanCheck) {
+        synchronized (quarantineCheck) {
             var orphans = data.orphans();
             update(
                     HealthCode.ORPHANED_PARTITIONS,
                     orphans.isEmpty() ? Optional.empty() : Optional.of(orphaned(orphans)));
+            var usage = data.quarantine().usage();
+            update(
+                    HealthCode.RECORDS_QUARANTINED,
+                    usage.entries() == 0 ? Optional.empty() : Optional.of(quarantined(usage)));
         }
+    }
+
+    private static NodeProblem quarantined(NodeQuarantine.Usage usage) {
+        return new NodeProblem(
+                HealthCode.RECORDS_QUARANTINED,
+                Severity.DEGRADED,
+                "%d log(s) with %s are in quarantine; they are not served, and may hold the last copy of committed records"
+                        .formatted(usage.entries(), ConfigUnit.BYTES.format(usage.bytes())),
+                QUARANTINE_REMEDY);
     }
 
     private NodeProblem orphaned(List<OrphanedPartition> orphans) {
@@ -145,8 +172,7 @@ public final class RetentionWarningMonitor {
                 Severity.DEGRADED,
                 "%d partition(s) in %s are unknown to the cluster's metadata, which may have been reformatted or rolled back; their records are kept but not served"
                         .formatted(orphans.size(), String.join(", ", directories)),
-                "List them with 'weir broker delete-orphans %d --dry-run'. Recover the records with 'weir log restore' (see the runbook), then delete them with --yes."
-                        .formatted(config.nodeId()));
+                QUARANTINE_REMEDY);
     }
 
     private synchronized void update(HealthCode code, Optional<NodeProblem> problem) {

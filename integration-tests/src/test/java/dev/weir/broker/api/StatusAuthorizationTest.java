@@ -25,7 +25,9 @@ import dev.weir.api.v1.ReassignPartitionsRequest;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.SearchGroupsRequest;
 import dev.weir.broker.TestCluster;
+import dev.weir.broker.admin.QuarantineListing;
 import dev.weir.broker.admin.wire.NodeStorageCodec;
+import dev.weir.broker.admin.wire.QuarantineCodec;
 import dev.weir.broker.admin.wire.RemoteReplicaSalvage;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
@@ -50,10 +52,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -277,12 +283,39 @@ class StatusAuthorizationTest {
     }
 
     @Test
-    void orphansAreListedAndDeletedOnlyForAuthorizedPrincipals() {
-        assertDenied(NodeStorageCodec.callOrphans(peers, 1, STRANGER, Set.of(), false));
-        assertDenied(NodeStorageCodec.callOrphans(peers, 1, VIEWER, Set.of(), true));
-        assertThat(NodeStorageCodec.callOrphans(peers, 1, VIEWER, Set.of(), false).join())
-                .isEmpty();
-        assertThat(NodeStorageCodec.callOrphans(peers, 1, ADMIN, Set.of(), true).join()).isEmpty();
+    void quarantineIsListedReadAndDiscardedOnlyForAuthorizedPrincipals() throws IOException {
+        hidesSecrets = false;
+        var metadata = new TestApiClient(cluster.channel(1)).metadata();
+        var topicIds = new ArrayList<>(List.of(UUID.randomUUID()));
+        for (var name : List.of("open", "secret")) {
+            var describe = DescribeTopicRequest.newBuilder().setTopic(topic(name)).build();
+            topicIds.add(TopicRefs.id(metadata.describeTopic(describe).getTopic().getId()));
+        }
+        hidesSecrets = true;
+        for (var id : topicIds) {
+            var name = new TopicIdPartition(id, 0).directoryName() + ".1.removed";
+            Files.createDirectory(cluster.config(1).dataDir().resolve(name));
+        }
+        var start = QuarantineCodec.cursor("");
+
+        assertDenied(QuarantineCodec.callList(peers, 1, STRANGER));
+        assertThat(QuarantineCodec.callList(peers, 1, VIEWER).join().entries())
+                .extracting(QuarantineListing.Entry::topic)
+                .containsExactlyInAnyOrder("", "open");
+        var entries = QuarantineCodec.callList(peers, 1, ADMIN).join().entries();
+        assertThat(entries).hasSize(3);
+        for (var entry : entries) {
+            var read = QuarantineCodec.callRead(peers, 1, VIEWER, entry.id(), start);
+            if (entry.topic().equals("secret")) {
+                assertThatThrownBy(read::join).hasMessageContaining("there is no quarantine entry");
+            } else {
+                assertDenied(read);
+            }
+            assertDenied(QuarantineCodec.callDiscard(peers, 1, VIEWER, entry.id()));
+            QuarantineCodec.callRead(peers, 1, ADMIN, entry.id(), start).join();
+            QuarantineCodec.callDiscard(peers, 1, ADMIN, entry.id()).join();
+        }
+        assertThat(QuarantineCodec.callList(peers, 1, ADMIN).join().entries()).isEmpty();
     }
 
     @Test

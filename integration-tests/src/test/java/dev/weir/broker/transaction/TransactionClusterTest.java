@@ -3,6 +3,7 @@ package dev.weir.broker.transaction;
 
 import static dev.weir.broker.TestTransactionalProducer.CALLER;
 import static dev.weir.broker.TestTransactionalProducer.eventually;
+import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -228,10 +229,11 @@ class TransactionClusterTest {
         awaitReassignments();
 
         awaitReadable(follower, "damaged", 4, "committed");
-        try (var entries = Files.list(data)) {
-            assertThat(entries.map(entry -> entry.getFileName().toString()))
-                    .anyMatch(each -> each.startsWith(name) && each.endsWith(".damaged"));
-        }
+        var stored = Files.readAllBytes(data.resolve(name).resolve("00000000000000000000.log"));
+        var first = RecordBatch.at(ByteBuffer.wrap(stored), 0);
+        var marker = RecordBatch.at(ByteBuffer.wrap(stored), first.sizeBytes());
+        assertThat(marker.computeCrc()).as("the replicated marker").isEqualTo(marker.crc());
+        await().until(() -> client.admin().listQuarantine(follower).getEntriesCount() == 0);
     }
 
     /// Waits until one read of partition 0 has this last stable offset and exactly these values.

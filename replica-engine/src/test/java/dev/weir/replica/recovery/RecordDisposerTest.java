@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.recovery;
 
+import dev.weir.replica.core.ReplicationSessionId;
+import dev.weir.replica.core.ReplicaMessage;
+import java.util.UUID;
+import java.nio.ByteBuffer;
 import static dev.weir.log.LogFixture.PARTITION;
 import static dev.weir.log.LogFixture.batch;
 
@@ -87,7 +91,9 @@ class RecordDisposerTest {
     void resetQuarantinesOnlyALogThatMissedAnUncleanEpoch(int uncleanEpoch, long firstQuarantined) {
         var states = new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, 50);
 
-        RecordDisposer.reset(log, 50, LeaderEpochHistory.empty(), states, uncleanEpoch, 1);
+        var none = ByteBuffer.allocate(0);
+ var reset = new ReplicaMessage.Reset(new ReplicationSessionId(new UUID(1, 1), 1), 9, 50, none, none);
+ RecordDisposer.reset(log, reset, LeaderEpochHistory.empty(), states, uncleanEpoch, 1);
 
         assertThat(log.logStartOffset()).isEqualTo(50);
         assertThat(quarantined(directory)).isEqualTo(from(firstQuarantined));

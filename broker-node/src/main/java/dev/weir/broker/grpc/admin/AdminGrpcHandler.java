@@ -15,8 +15,6 @@ import dev.weir.api.v1.AlterVotersResponse;
 import dev.weir.api.v1.ConfigScope;
 import dev.weir.api.v1.CreateTopicRequest;
 import dev.weir.api.v1.CreateTopicResponse;
-import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
-import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
 import dev.weir.api.v1.DeleteRecordsRequest;
 import dev.weir.api.v1.DeleteRecordsResponse;
 import dev.weir.api.v1.DeleteTopicRequest;
@@ -24,13 +22,19 @@ import dev.weir.api.v1.DeleteTopicResponse;
 import dev.weir.api.v1.DeletedRecords;
 import dev.weir.api.v1.DescribeConfigsRequest;
 import dev.weir.api.v1.DescribeConfigsResponse;
+import dev.weir.api.v1.DiscardQuarantineRequest;
+import dev.weir.api.v1.DiscardQuarantineResponse;
 import dev.weir.api.v1.ElectLeadersRequest;
 import dev.weir.api.v1.ElectLeadersResponse;
 import dev.weir.api.v1.FinalizeUpgradeRequest;
 import dev.weir.api.v1.FinalizeUpgradeResponse;
 import dev.weir.api.v1.ListLossesRequest;
 import dev.weir.api.v1.ListLossesResponse;
+import dev.weir.api.v1.ListQuarantineRequest;
+import dev.weir.api.v1.ListQuarantineResponse;
 import dev.weir.api.v1.QuorumVoter;
+import dev.weir.api.v1.ReadQuarantineRequest;
+import dev.weir.api.v1.ReadQuarantineResponse;
 import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.RemoveBrokerRequest;
 import dev.weir.api.v1.RemoveBrokerResponse;
@@ -51,10 +55,12 @@ import dev.weir.broker.admin.DeleteRecordsOutcome;
 import dev.weir.broker.admin.DeleteRecordsService;
 import dev.weir.broker.admin.ElectionPreviewService;
 import dev.weir.broker.admin.NodeStorageService;
+import dev.weir.broker.admin.QuarantineService;
 import dev.weir.broker.admin.RetentionChangeGuard;
 import dev.weir.broker.admin.SalvageService;
 import dev.weir.broker.admin.TopicAdminService;
 import dev.weir.broker.admin.wire.NodeStorageCodec;
+import dev.weir.broker.admin.wire.QuarantineCodec;
 import dev.weir.broker.admin.wire.SalvageCodec;
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.error.ApiError;
@@ -95,7 +101,7 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
     private final RetentionChangeGuard deletions;
     private final ElectionPreviewService previews;
     private final SalvageService salvage;
-    private final NodeStorageService storage;
+    private final QuarantineService quarantine;
     private final UnaryCallExecutor calls;
 
     public AdminGrpcHandler(
@@ -105,9 +111,9 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
             RetentionChangeGuard deletions,
             ElectionPreviewService previews,
             SalvageService salvage,
-            NodeStorageService storage) {
+            QuarantineService quarantine) {
         this.salvage = salvage;
-        this.storage = storage;
+        this.quarantine = quarantine;
         this.deletions = deletions;
         this.previews = previews;
         this.metadata = metadata;
@@ -336,18 +342,34 @@ public final class AdminGrpcHandler extends AdminServiceGrpc.AdminServiceImplBas
     }
 
     @Override
-    public void deleteOrphanedPartitions(
-            DeleteOrphanedPartitionsRequest request,
-            StreamObserver<DeleteOrphanedPartitionsResponse> responseObserver) {
+    public void listQuarantine(
+            ListQuarantineRequest request, StreamObserver<ListQuarantineResponse> observer) {
         calls.execute(
-                responseObserver,
+                observer,
+                caller -> quarantine.list(request.getNodeId(), caller),
+                QuarantineCodec::listResponse);
+    }
+
+    @Override
+    public void readQuarantine(
+            ReadQuarantineRequest request, StreamObserver<ReadQuarantineResponse> observer) {
+        calls.execute(
+                observer,
                 caller ->
-                        storage.orphans(
-                                request.getNodeId(),
-                                NodeStorageCodec.topicIds(request),
-                                request.getAllowDeletion(),
+                        quarantine.read(
+                                request.getId(),
+                                QuarantineCodec.cursor(request.getPageToken()),
                                 caller),
-                NodeStorageCodec::orphans);
+                QuarantineCodec::readResponse);
+    }
+
+    @Override
+    public void discardQuarantine(
+            DiscardQuarantineRequest request, StreamObserver<DiscardQuarantineResponse> observer) {
+        calls.execute(
+                observer,
+                caller -> quarantine.discard(request.getId(), caller),
+                _ -> DiscardQuarantineResponse.getDefaultInstance());
     }
 
     @Override

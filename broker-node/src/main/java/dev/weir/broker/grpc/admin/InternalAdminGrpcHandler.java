@@ -26,13 +26,19 @@ import dev.weir.api.internal.v1.SalvagedPartition;
 import dev.weir.api.internal.v1.ScanReplicaResponse;
 import dev.weir.api.internal.v1.TakeReplicaOfflineRequest;
 import dev.weir.api.internal.v1.TakeReplicaOfflineResponse;
-import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
-import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
 import dev.weir.broker.admin.ElectionPreviewService;
+import dev.weir.api.v1.DiscardQuarantineRequest;
+import dev.weir.api.v1.DiscardQuarantineResponse;
+import dev.weir.api.v1.ListQuarantineRequest;
+import dev.weir.api.v1.ListQuarantineResponse;
+import dev.weir.api.v1.ReadQuarantineRequest;
+import dev.weir.api.v1.ReadQuarantineResponse;
 import dev.weir.broker.admin.NodeStorageService;
+import dev.weir.broker.admin.QuarantineService;
 import dev.weir.broker.admin.SalvageService;
 import dev.weir.broker.admin.wire.ElectionPreviewCodec;
 import dev.weir.broker.admin.wire.NodeStorageCodec;
+import dev.weir.broker.admin.wire.QuarantineCodec;
 import dev.weir.broker.admin.wire.SalvageCodec;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.reassignment.ReassignmentService;
@@ -51,7 +57,7 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /// Implements the internal gRPC services through which other nodes read this node's status and disk
-/// usage, manage its orphaned partitions and salvage its replicas. Thread-safe.
+/// usage, manage its quarantine and salvage its replicas. Thread-safe.
 ///
 /// @param statusCalls runs the status and usage calls
 /// @param adminCalls runs the storage and salvage calls
@@ -60,6 +66,7 @@ public record InternalAdminGrpcHandler(
         ReassignmentService reassignments,
         ElectionPreviewService elections,
         NodeStorageService storage,
+        QuarantineService quarantine,
         SalvageService salvage,
         UnaryCallExecutor statusCalls,
         UnaryCallExecutor adminCalls)
@@ -132,18 +139,34 @@ public record InternalAdminGrpcHandler(
     }
 
     @Override
-    public void deleteOrphanedPartitions(
-            DeleteOrphanedPartitionsRequest request,
-            StreamObserver<DeleteOrphanedPartitionsResponse> observer) {
+    public void listQuarantine(
+            ListQuarantineRequest request, StreamObserver<ListQuarantineResponse> observer) {
+        adminCalls.execute(
+                observer,
+                caller -> quarantine.list(request.getNodeId(), caller),
+                QuarantineCodec::listResponse);
+    }
+
+    @Override
+    public void readQuarantine(
+            ReadQuarantineRequest request, StreamObserver<ReadQuarantineResponse> observer) {
         adminCalls.execute(
                 observer,
                 caller ->
-                        storage.orphans(
-                                request.getNodeId(),
-                                NodeStorageCodec.topicIds(request),
-                                request.getAllowDeletion(),
+                        quarantine.read(
+                                request.getId(),
+                                QuarantineCodec.cursor(request.getPageToken()),
                                 caller),
-                NodeStorageCodec::orphans);
+                QuarantineCodec::readResponse);
+    }
+
+    @Override
+    public void discardQuarantine(
+            DiscardQuarantineRequest request, StreamObserver<DiscardQuarantineResponse> observer) {
+        adminCalls.execute(
+                observer,
+                caller -> quarantine.discard(request.getId(), caller),
+                _ -> DiscardQuarantineResponse.getDefaultInstance());
     }
 
     @Override

@@ -9,8 +9,6 @@ import dev.weir.api.v1.CommitOffsetsRequest;
 import dev.weir.api.v1.CommitOffsetsResponse;
 import dev.weir.api.v1.DeleteGroupRequest;
 import dev.weir.api.v1.DeleteGroupResponse;
-import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
-import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
 import dev.weir.api.v1.DescribeGroupRequest;
 import dev.weir.api.v1.DescribeGroupResponse;
 import dev.weir.api.v1.DescribeQuorumResponse;
@@ -32,10 +30,13 @@ import dev.weir.api.v1.ListGroupsRequest;
 import dev.weir.api.v1.ListGroupsResponse;
 import dev.weir.api.v1.ListOffsetsRequest;
 import dev.weir.api.v1.ListOffsetsResponse;
+import dev.weir.api.v1.ListQuarantineResponse;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.QuorumVoter;
+import dev.weir.api.v1.ReadQuarantineRequest;
+import dev.weir.api.v1.ReadQuarantineResponse;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.ReadResponse;
 import dev.weir.api.v1.Receipt;
@@ -43,7 +44,7 @@ import dev.weir.api.v1.SearchRequest;
 import dev.weir.api.v1.SearchResponse;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.Subscribe;
-import dev.weir.broker.admin.wire.NodeStorageCodec;
+import dev.weir.broker.admin.wire.QuarantineCodec;
 import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.catalog.wire.MetadataPeers;
 import dev.weir.broker.error.ApiError;
@@ -162,9 +163,13 @@ class ForwardedMessagesTest {
                 () -> ListChangesCodec.call(peers, 1, CALLER, changes),
                 ListChangesCodec::response);
         response(
-                fill(DeleteOrphanedPartitionsResponse.newBuilder()),
-                () -> NodeStorageCodec.callOrphans(peers, 1, CALLER, Set.of(), false),
-                NodeStorageCodec::orphans);
+                fill(ListQuarantineResponse.newBuilder()),
+                () -> QuarantineCodec.callList(peers, 1, CALLER),
+                QuarantineCodec::listResponse);
+        response(
+                fill(ReadQuarantineResponse.newBuilder()).setNextPageToken("1:2:3"),
+                () -> QuarantineCodec.callRead(peers, 1, CALLER, "id", QuarantineCodec.cursor("")),
+                QuarantineCodec::readResponse);
         response(
                 fill(DescribeGroupResponse.newBuilder()),
                 () -> groups.describe(1, CALLER, "g"),
@@ -340,15 +345,15 @@ class ForwardedMessagesTest {
                                         CALLER,
                                         invoke(ClusterStatusGrpcHandler.class, "query", it))));
         request(
-                fill(DeleteOrphanedPartitionsRequest.newBuilder()).build(),
+                fill(ReadQuarantineRequest.newBuilder()).setPageToken("1:2:3").build(),
                 it ->
                         ignore(
-                                NodeStorageCodec.callOrphans(
+                                QuarantineCodec.callRead(
                                         peers,
-                                        it.getNodeId(),
+                                        1,
                                         CALLER,
-                                        NodeStorageCodec.topicIds(it),
-                                        it.getAllowDeletion())));
+                                        it.getId(),
+                                        QuarantineCodec.cursor(it.getPageToken()))));
         var commit = fill(CommitOffsetsRequest.newBuilder());
         commit.getOffsetsBuilder(0).setPartition(ID.partition());
         commit.getRemovedBuilder(0).setPartition(ID.partition());

@@ -5,8 +5,6 @@ import dev.weir.api.internal.v1.EstimateDeletionRequest;
 import dev.weir.api.internal.v1.EstimateDeletionResponse;
 import dev.weir.api.internal.v1.NodeStorageServiceGrpc;
 import dev.weir.api.internal.v1.RetentionQuery;
-import dev.weir.api.v1.DeleteOrphanedPartitionsRequest;
-import dev.weir.api.v1.DeleteOrphanedPartitionsResponse;
 import dev.weir.api.v1.DeletionEstimate;
 import dev.weir.broker.admin.DeletionPlan;
 import dev.weir.broker.admin.RetentionImpactEstimate;
@@ -16,21 +14,15 @@ import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.RetentionPolicy;
-import dev.weir.replica.storage.OrphanedPartition;
 
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 
-/// Converts previews of the records that a configuration change would delete, and lists of orphaned
-/// partitions (directories unknown to the cluster metadata), to and from protobuf. Stateless.
+/// Converts previews of the records that a configuration change would delete to and from protobuf.
+/// Stateless.
 public final class NodeStorageCodec {
 
     private static final int MAX_LISTED_PARTITIONS = 1_000;
@@ -47,20 +39,6 @@ public final class NodeStorageCodec {
         queries.forEach(query -> request.addPartitions(query(query)));
         var method = NodeStorageServiceGrpc.getEstimateDeletionMethod();
         return peers.call(nodeId, caller, method, request.build(), NodeStorageCodec::estimates);
-    }
-
-    /// Lists or deletes the orphaned partitions of another node; see [PeerClient#call].
-    public static CompletableFuture<List<OrphanedPartition>> callOrphans(
-            PeerClient peers,
-            int nodeId,
-            RequestContext caller,
-            Set<UUID> topicIds,
-            boolean deletes) {
-        var request = DeleteOrphanedPartitionsRequest.newBuilder().setNodeId(nodeId);
-        topicIds.forEach(id -> request.addTopicIds(id.toString()));
-        request.setAllowDeletion(deletes);
-        var method = NodeStorageServiceGrpc.getDeleteOrphanedPartitionsMethod();
-        return peers.call(nodeId, caller, method, request.build(), NodeStorageCodec::orphans);
     }
 
     public static List<RetentionImpactQuery> queries(EstimateDeletionRequest request) {
@@ -134,33 +112,5 @@ public final class NodeStorageCodec {
                         TopicRefs.id(message.getTopicId()), message.getPartition()),
                 new RetentionPolicy(message.getRetentionMs(), message.getRetentionBytes()),
                 message.getCompacts());
-    }
-
-    public static Set<UUID> topicIds(DeleteOrphanedPartitionsRequest request) {
-        return request.getTopicIdsList().stream()
-                .map(text -> TopicRefs.uuid("topic_ids", text))
-                .collect(Collectors.toSet());
-    }
-
-    public static DeleteOrphanedPartitionsResponse orphans(List<OrphanedPartition> orphans) {
-        var response = DeleteOrphanedPartitionsResponse.newBuilder();
-        for (var orphan : orphans) {
-            response.addPartitionsBuilder()
-                    .setTopicId(orphan.id().topicId().toString())
-                    .setPartition(orphan.id().partition())
-                    .setPath(orphan.path().toString());
-        }
-        return response.build();
-    }
-
-    private static List<OrphanedPartition> orphans(DeleteOrphanedPartitionsResponse response) {
-        var orphans = new ArrayList<OrphanedPartition>();
-        for (var each : response.getPartitionsList()) {
-            var id =
-                    TopicIdPartition.validated(
-                            UUID.fromString(each.getTopicId()), each.getPartition());
-            orphans.add(new OrphanedPartition(id, Path.of(each.getPath())));
-        }
-        return orphans;
     }
 }

@@ -88,10 +88,9 @@ record GrpcRows(SecretTopicCluster cluster) {
                         AdminServiceGrpc.getAlterConfigsMethod(),
                         "scope { group: '{idle}' } remove: 'consumer.session.timeout.ms'"
                                 + " validate_only: true"),
-                request(AdminServiceGrpc.getDeleteOrphanedPartitionsMethod(), "node_id: 1"),
-                request(
-                        AdminServiceGrpc.getDeleteOrphanedPartitionsMethod(),
-                        "node_id: 1 allow_deletion: true"),
+                request(AdminServiceGrpc.getListQuarantineMethod(), ""),
+                request(AdminServiceGrpc.getReadQuarantineMethod(), "id: '1-000000000000'"),
+                request(AdminServiceGrpc.getDiscardQuarantineMethod(), "id: '1-000000000000'"),
                 request(
                         AdminServiceGrpc.getAlterVotersMethod(),
                         "node_ids: [1, 2, 3] validate_only: true"),
@@ -351,7 +350,9 @@ record GrpcRows(SecretTopicCluster cluster) {
                         "ReplicaSalvageService/RebuildReplica",
                         "NodeStorageService/EstimateDeletion",
                         "NodeStorageService/ReadLogEnds",
-                        "NodeStorageService/DeleteOrphanedPartitions",
+                        "NodeStorageService/ListQuarantine",
+                        "NodeStorageService/ReadQuarantine",
+                        "NodeStorageService/DiscardQuarantine",
                         "TransactionalOffsetService/CommitInTransaction",
                         "TransactionCoordinatorService/SendMessages",
                         "TransactionCoordinatorService/Init",

@@ -148,10 +148,14 @@ final class Requirements {
                         .note(
                                 "`OPERATE` is enough for the keys of draining, balancing and"
                                         + " throttling."),
-                grpc("AdminService/DeleteOrphanedPartitions", "DESCRIBE cluster")
-                        .variant("listing", ""),
-                grpc("AdminService/DeleteOrphanedPartitions", OPERATE)
-                        .variant("deleting", "allow_deletion"),
+                grpc("AdminService/ListQuarantine", "DESCRIBE cluster")
+                        .note("Lists only topics with `DESCRIBE`."),
+                grpc("AdminService/ReadQuarantine", "DESCRIBE cluster")
+                        .note(
+                                "Also needs `READ` on the entry's topic, or `ALTER` on the cluster"
+                                        + " if the topic does not exist."),
+                grpc("AdminService/DiscardQuarantine", OPERATE)
+                        .note("Also needs `DELETE` on the entry's topic, if it exists."),
                 grpc("AdminService/ElectLeaders", OPERATE, "DESCRIBE topic").note(NAMED_TOPICS),
                 grpc("AdminService/ListLosses", "DESCRIBE cluster", "DESCRIBE topic")
                         .note("A request for all topics only counts those without `DESCRIBE`."),
