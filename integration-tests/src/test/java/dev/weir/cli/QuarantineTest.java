@@ -40,7 +40,7 @@ class QuarantineTest {
             produce(cluster, "only-1", "only-2");
             cluster.stop(1);
             cluster.start(2);
-            run(cluster, "cluster elect-leaders --topic orders --partition 0 --unclean")
+            run(cluster, "cluster elect-leaders --topic orders --partition 0 --unclean --yes")
                     .succeeded();
             produce(cluster, "new");
             cluster.start(1);
