@@ -74,6 +74,7 @@ final class SimControllerDriver {
     private boolean acceptsSessionEvents;
     private boolean isLeading;
     private long lastCommandId;
+    private int timelineCount;
     private long mailboxAtMs;
 
     SimControllerDriver(SimNode node, SimMetadataVoter voter, ClusterSimulation simulation) {
@@ -82,7 +83,13 @@ final class SimControllerDriver {
         this.node = node;
         this.voter = voter;
         this.settings = simulation.controllerSettings();
-        this.controller = new ActiveController(settings, ConfigKeys::validate);
+        this.controller =
+                new ActiveController(settings, ConfigKeys::validate, this::nextTimelineId);
+    }
+
+    /// Returns a unique id without drawing a random number, which would change the run of a seed.
+    private UUID nextTimelineId() {
+        return new UUID(engine.nowMs(), ((long) node.id() << 32) + ++timelineCount);
     }
 
     void start() {

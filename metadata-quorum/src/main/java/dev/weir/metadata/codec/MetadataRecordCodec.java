@@ -3,6 +3,7 @@ package dev.weir.metadata.codec;
 
 import static dev.weir.metadata.codec.MetadataProtoConverter.bytes;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 
 import dev.weir.metadata.record.BrokerFenced;
@@ -48,12 +49,16 @@ public final class MetadataRecordCodec {
     /// Encodes a record in an envelope.
     public static Envelope encode(MetadataRecord record) {
         return switch (record) {
-            case ControllerActivated(var term, var activationId) ->
+            case ControllerActivated(var term, var activationId, var timelineId) ->
                     envelope(
                             MetadataRecordType.CONTROLLER_ACTIVATED,
                             dev.weir.metadata.v1.ControllerActivated.newBuilder()
                                     .setTerm(term)
                                     .setActivationId(activationId)
+                                    .setTimelineId(
+                                            timelineId
+                                                    .map(MetadataProtoConverter::bytes)
+                                                    .orElse(ByteString.EMPTY))
                                     .build());
             case FeatureLevelSet(var feature, var level) ->
                     envelope(

@@ -39,6 +39,8 @@ import dev.weir.metadata.v1.BrokerRef;
 import dev.weir.metadata.v1.DirectoryRef;
 import dev.weir.metadata.v1.QuotaEntry;
 
+import java.util.Optional;
+
 /// Decodes and validates the protobuf body of a metadata record whose type is known.
 final class MetadataRecordDecoder {
 
@@ -49,7 +51,12 @@ final class MetadataRecordDecoder {
             return switch (type) {
                 case CONTROLLER_ACTIVATED -> {
                     var proto = parse(dev.weir.metadata.v1.ControllerActivated.parser(), body);
-                    yield new ControllerActivated(proto.getTerm(), proto.getActivationId());
+                    yield new ControllerActivated(
+                            proto.getTerm(),
+                            proto.getActivationId(),
+                            proto.getTimelineId().isEmpty()
+                                    ? Optional.empty()
+                                    : Optional.of(id(proto.getTimelineId())));
                 }
                 case FEATURE_LEVEL_SET -> featureLevelSet(body);
                 case TOPIC_CREATED -> {

@@ -102,7 +102,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
             BrokerPortProbe probe,
             HaltCallback halt,
             int nodeId) {
-        this.controller = new ActiveController(settings, configValidator);
+        this.controller = new ActiveController(settings, configValidator, UUID::randomUUID);
         this.nodeId = nodeId;
         this.tickMs = settings.tickMs();
         this.probe = probe;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
+import dev.weir.common.TimelinePosition;
+import dev.weir.common.TimelineRelation;
 import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.image.ApplyResult.SkipReason;
 import dev.weir.metadata.image.ApplyResult.Skipped;
@@ -72,9 +74,12 @@ public record ClusterImage(
             return new Skipped(skip.get());
         }
         var next =
-                batch.isActivation()
-                        ? new ControllerActivationState(term, batch.activationId(), 0)
-                        : new ControllerActivationState(term, batch.activationId(), batch.seq());
+                new ControllerActivationState(
+                        term, batch.activationId(), batch.seq(), activation.timelines());
+        if (batch.records().getFirst() instanceof ControllerActivated(_, _, var timelineId)
+                && timelineId.isPresent()) {
+            next = next.branch(timelineId.get(), offset);
+        }
         var replay = new ImageBuilder(this);
         batch.records().forEach(replay::replay);
         return new Applied(replay.image(index, next), replay.delta(index, batch.records()));
@@ -97,6 +102,16 @@ public record ClusterImage(
                 FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.MIN_WEIR_VERSION_LEVEL);
     }
 
+    /// Returns the position of this image, or empty below feature level 7.
+    public Optional<TimelinePosition> position() {
+        return activation.timelines().position(offset);
+    }
+
+    /// Returns how this image relates to `position`.
+    public TimelineRelation relationTo(TimelinePosition position) {
+        return activation.timelines().relationTo(position, offset);
+    }
+
     /// Returns this image with other configuration values, to evaluate a change before it is made.
     public ClusterImage withConfigs(ConfigsImage other) {
         return new ClusterImage(
@@ -104,7 +119,7 @@ public record ClusterImage(
     }
 
     private Optional<SkipReason> fence(MetadataBatch batch, long term) {
-        if (batch.records().getFirst() instanceof ControllerActivated(var decidedIn, var id)) {
+        if (batch.records().getFirst() instanceof ControllerActivated(var decidedIn, var id, _)) {
             if (decidedIn != term) {
                 return Optional.of(SkipReason.ACTIVATION_OF_ANOTHER_TERM);
             }

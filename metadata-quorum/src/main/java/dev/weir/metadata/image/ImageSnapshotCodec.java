@@ -3,7 +3,9 @@ package dev.weir.metadata.image;
 
 import com.google.protobuf.CodedOutputStream;
 
+import dev.weir.common.TimelineHistory;
 import dev.weir.metadata.MalformedMetadataException;
+import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.codec.MetadataRecordCodec;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.v1.Envelope;
@@ -17,6 +19,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /// Serializes and deserializes a [ClusterImage] as a metadata snapshot. The caller is responsible
@@ -103,8 +106,15 @@ public final class ImageSnapshotCodec {
     }
 
     private static SnapshotHeader header(ClusterImage image) {
-        return SnapshotHeader.newBuilder()
-                .setVersion(VERSION)
+        var header = SnapshotHeader.newBuilder();
+        var history = image.activation().timelines();
+        history.formationId().map(MetadataProtoConverter::bytes).ifPresent(header::setFormationId);
+        for (var timeline : history.timelines()) {
+            header.addTimelinesBuilder()
+                    .setId(MetadataProtoConverter.bytes(timeline.id()))
+                    .setBranchOffset(timeline.branchOffset());
+        }
+        return header.setVersion(VERSION)
                 .setOffset(image.offset())
                 .setTerm(image.activation().term())
                 .setActivationId(image.activation().activationId())
@@ -131,10 +141,31 @@ public final class ImageSnapshotCodec {
         }
     }
 
+    private static TimelineHistory timelines(SnapshotHeader header) {
+        try {
+            return new TimelineHistory(
+                    Optional.of(header.getFormationId())
+                            .filter(id -> !id.isEmpty())
+                            .map(MetadataProtoConverter::id),
+                    header.getTimelinesList().stream()
+                            .map(
+                                    each ->
+                                            new TimelineHistory.Timeline(
+                                                    MetadataProtoConverter.id(each.getId()),
+                                                    each.getBranchOffset()))
+                            .toList());
+        } catch (IllegalArgumentException e) {
+            throw new MalformedMetadataException("the snapshot header has invalid timelines", e);
+        }
+    }
+
     private static ClusterImage image(SnapshotHeader header, ImageBuilder replay) {
         var activation =
                 new ControllerActivationState(
-                        header.getTerm(), header.getActivationId(), header.getLastSeq());
+                        header.getTerm(),
+                        header.getActivationId(),
+                        header.getLastSeq(),
+                        timelines(header));
         var image = replay.image(header.getOffset(), activation);
         if (header.getLastRegistrationNumber() < image.brokers().lastRegistrationNumber()) {
             throw new MalformedMetadataException(

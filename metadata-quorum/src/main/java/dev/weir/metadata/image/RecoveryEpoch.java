@@ -20,6 +20,11 @@ public final class RecoveryEpoch {
         return offset / OFFSETS_PER_EPOCH;
     }
 
+    /// Returns whether the quorum was recovered between `earlierOffset` and `offset`.
+    public static boolean isRecoveredSince(long earlierOffset, long offset) {
+        return of(offset) > of(earlierOffset);
+    }
+
     /// Returns the offset at which a recovery continues a log that ends at `offset`.
     public static long nextFirstOffset(long offset) {
         return Math.multiplyExact(of(offset) + 1, OFFSETS_PER_EPOCH);

@@ -374,6 +374,11 @@ public final class MetadataQuorum implements AutoCloseable {
         return controller.lastRejection();
     }
 
+    /// Returns whether this node is the active controller. Does not block.
+    public boolean isActiveController() {
+        return controller.isActive();
+    }
+
     /// Returns the interface for submitting commands to this node's controller.
     public ControllerGateway gateway() {
         return controller;

@@ -89,10 +89,15 @@ public final class QuorumRecovery implements AutoCloseable {
     ///
     /// @param configured the addresses from `quorum.voters` by node id, which are called in
     ///   addition to the recorded ones
+    /// @param isAfterRollback whether to recover even a sole voter, because its metadata was rolled
+    ///   back and would otherwise reuse leader epochs and producer ids
     /// @throws QuorumException.RecoveryRefused if the node has no metadata or was removed, the
     ///   quorum is not lost, or another node is the better choice
     /// @throws dev.weir.metadata.MetadataException if the log is corrupt or superseded
-    public Plan plan(Map<Integer, Endpoint> configured, VoterConnections connections) {
+    public Plan plan(
+            Map<Integer, Endpoint> configured,
+            VoterConnections connections,
+            boolean isAfterRollback) {
         if (RecoveryStaging.isPending(directory.path())) {
             return new Plan.Interrupted();
         }
@@ -113,7 +118,7 @@ public final class QuorumRecovery implements AutoCloseable {
                         .filter(voter -> !isSelf(voter))
                         .sorted(Comparator.comparingInt(voter -> RaftPeerIds.nodeId(voter.getId())))
                         .toList();
-        if (others.isEmpty()) {
+        if (others.isEmpty() && !isAfterRollback) {
             return new Plan.AlreadySoleVoter();
         }
         var running = new HashMap<RaftPeer, RaftState>();
@@ -123,7 +128,9 @@ public final class QuorumRecovery implements AutoCloseable {
         }
         var runningVoters =
                 others.stream().filter(running::containsKey).map(RaftPeerIds::voter).toList();
-        if (hasMajority(voters, running.keySet()) && hasMajority(oldVoters, running.keySet())) {
+        if (!others.isEmpty()
+                && hasMajority(voters, running.keySet())
+                && hasMajority(oldVoters, running.keySet())) {
             throw new QuorumException.RecoveryRefused(
                     "the majority is not lost, because voter(s) %s are running; start this node instead. If the voters still elect no leader, stop them all and run this again"
                             .formatted(runningVoters.stream().map(QuorumVoter::nodeId).toList()));

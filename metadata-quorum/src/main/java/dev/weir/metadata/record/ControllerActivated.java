@@ -3,6 +3,9 @@ package dev.weir.metadata.record;
 
 import dev.weir.metadata.common.ArgumentChecks;
 
+import java.util.Optional;
+import java.util.UUID;
+
 /// A metadata record that a newly elected controller writes to become the active controller. It is
 /// the only record in its batch, whose sequence number is 0.
 ///
@@ -12,7 +15,15 @@ import dev.weir.metadata.common.ArgumentChecks;
 ///
 /// @param term the Raft term in which the controller was elected
 /// @param activationId one more than the last applied activation id that the controller has seen
-public record ControllerActivated(long term, long activationId) implements MetadataRecord {
+/// @param timelineId the random id of the timeline that the activation starts (ADR 0045); empty
+///   below feature level 7
+public record ControllerActivated(long term, long activationId, Optional<UUID> timelineId)
+        implements MetadataRecord {
+
+    /// Creates a record that starts no timeline.
+    public ControllerActivated(long term, long activationId) {
+        this(term, activationId, Optional.empty());
+    }
 
     public ControllerActivated {
         ArgumentChecks.atLeast(1, term, "term");

@@ -5,6 +5,7 @@ import dev.weir.metadata.common.ArgumentChecks;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /// One entry of the metadata log: a list of records that are applied atomically.
 ///
@@ -61,9 +62,16 @@ public record MetadataBatch(
     ///
     /// @param term the controller's Raft term
     /// @param activationId one more than the last applied activation id
-    public static MetadataBatch activation(long term, long activationId) {
+    /// @param timelineId see [ControllerActivated]
+    public static MetadataBatch activation(
+            long term, long activationId, Optional<UUID> timelineId) {
         return new MetadataBatch(
-                activationId, 0, List.of(new ControllerActivated(term, activationId)));
+                activationId, 0, List.of(new ControllerActivated(term, activationId, timelineId)));
+    }
+
+    /// Returns the batch that activates a controller below feature level 7.
+    public static MetadataBatch activation(long term, long activationId) {
+        return activation(term, activationId, Optional.empty());
     }
 
     /// Returns whether this is a [ControllerActivated] batch.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.common.DeletionBoundary;
+import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.image.ApplyResult.Applied;
@@ -42,7 +43,8 @@ class ClusterImageTest {
         var image = applied(ClusterImage.EMPTY, MetadataBatch.activation(3, 1), 3, 5);
 
         // When, Then
-        assertThat(image.activation()).isEqualTo(new ControllerActivationState(3, 1, 0));
+        assertThat(image.activation())
+                .isEqualTo(new ControllerActivationState(3, 1, 0, TimelineHistory.NONE));
         assertThat(image.offset()).isEqualTo(5);
         assertThat(skipped(image, MetadataBatch.activation(3, 2), 4))
                 .isEqualTo(SkipReason.ACTIVATION_OF_ANOTHER_TERM);
@@ -51,7 +53,7 @@ class ClusterImageTest {
         assertThat(skipped(image, MetadataBatch.activation(4, 1), 4))
                 .isEqualTo(SkipReason.ACTIVATION_NOT_NEWER);
         assertThat(applied(image, MetadataBatch.activation(3, 2), 3, 6).activation())
-                .isEqualTo(new ControllerActivationState(3, 2, 0));
+                .isEqualTo(new ControllerActivationState(3, 2, 0, TimelineHistory.NONE));
     }
 
     @Test
@@ -65,7 +67,8 @@ class ClusterImageTest {
         assertThat(skipped(image, batch(2, 1), 4)).isEqualTo(SkipReason.BATCH_OF_ANOTHER_TERM);
         assertThat(skipped(image, batch(2, 2), 3)).isEqualTo(SkipReason.SEQUENCE_GAP);
         var next = applied(image, batch(2, 1), 3, 6);
-        assertThat(next.activation()).isEqualTo(new ControllerActivationState(3, 2, 1));
+        assertThat(next.activation())
+                .isEqualTo(new ControllerActivationState(3, 2, 1, TimelineHistory.NONE));
         assertThat(skipped(next, batch(2, 1), 3)).isEqualTo(SkipReason.SEQUENCE_GAP);
     }
 

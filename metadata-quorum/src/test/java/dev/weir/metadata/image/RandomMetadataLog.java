@@ -86,7 +86,8 @@ final class RandomMetadataLog {
         var activation = image.activation();
         if (activation.activationId() == 0 || random.nextInt(12) == 0) {
             term += random.nextInt(2);
-            return MetadataBatch.activation(term, activation.activationId() + 1);
+            return MetadataBatch.activation(
+                    term, activation.activationId() + 1, Optional.of(new UUID(term, index)));
         }
         var stale = random.nextInt(10) == 0 ? 1 : 0;
         term = Math.max(term, activation.term());

@@ -190,7 +190,7 @@ class QuorumRecoveryTest {
         startAndCommit(3, "1");
         List.of(1, 2, 3).forEach(cluster::stop);
         try (var recovery = QuorumRecovery.open(cluster.directory(1), 1)) {
-            var plan = recovery.plan(Map.of(), VoterConnections.PLAINTEXT);
+            var plan = recovery.plan(Map.of(), VoterConnections.PLAINTEXT, false);
             cluster.start(2);
             cluster.start(3);
             commitOnAll("2");
@@ -235,7 +235,7 @@ class QuorumRecoveryTest {
 
     private Plan recover(int nodeId, Runnable afterStep) {
         try (var recovery = new QuorumRecovery(cluster.directory(nodeId), nodeId, afterStep)) {
-            var plan = recovery.plan(Map.of(), VoterConnections.PLAINTEXT);
+            var plan = recovery.plan(Map.of(), VoterConnections.PLAINTEXT, false);
             recovery.execute(plan, cluster.voter(nodeId).endpoint(), backup(nodeId));
             return plan;
         }

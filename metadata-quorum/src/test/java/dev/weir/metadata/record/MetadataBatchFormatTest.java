@@ -20,7 +20,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /// Checks the encoding of metadata records against golden bytes, and that malformed batches are
@@ -41,6 +43,16 @@ class MetadataBatchFormatTest {
 
         // Then: a difference here is a format change; it needs a new version and a feature level.
         assertThat(lines).containsExactlyElementsOf(GOLDEN);
+    }
+
+    @Test
+    void activationWithTimelineMatchesGoldenBytes() {
+        var activated = new ControllerActivated(300, 3, Optional.of(new UUID(1, 2)));
+        var envelope = MetadataRecordCodec.encode(activated);
+
+        assertThat(HexFormat.of().formatHex(envelope.getBody().toByteArray()))
+                .isEqualTo("08ac0210031a1000000000000000010000000000000002");
+        assertThat(MetadataRecordCodec.decode(envelope)).isEqualTo(activated);
     }
 
     @Test

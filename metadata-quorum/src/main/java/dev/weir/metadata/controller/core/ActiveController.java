@@ -25,6 +25,7 @@ import dev.weir.metadata.controller.core.ControllerEvent.Tick;
 import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.image.ApplyResult.Skipped;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
@@ -37,6 +38,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Supplier;
 
 /// The state machine of the cluster controller, which is active on the quorum leader. Turns
 /// commands into batches of metadata records, proposes them to the quorum, and responds once they
@@ -88,6 +91,7 @@ public final class ActiveController {
 
     private final ControllerSettings settings;
     private final ConfigValidator configValidator;
+    private final Supplier<UUID> timelineIds;
     private final BrokerHeartbeatManager sessions;
     private final DuplicateRegistrationGuard guard;
     private final ReportedLogEnds logEnds = new ReportedLogEnds();
@@ -108,7 +112,12 @@ public final class ActiveController {
 
     /// @param settings the controller's timeouts and limits
     /// @param configValidator validates configuration changes
-    public ActiveController(ControllerSettings settings, ConfigValidator configValidator) {
+    /// @param timelineIds returns an id that no controller has used before, for each activation
+    public ActiveController(
+            ControllerSettings settings,
+            ConfigValidator configValidator,
+            Supplier<UUID> timelineIds) {
+        this.timelineIds = timelineIds;
         this.settings = settings;
         this.configValidator = configValidator;
         sessions = new BrokerHeartbeatManager(settings);
@@ -197,7 +206,15 @@ public final class ActiveController {
     private void activate(long term, List<ControllerEffect> effects) {
         var activationId = applied.activation().activationId() + 1;
         phase = new Phase.Activating(term, activationId);
-        var batch = MetadataBatch.activation(term, activationId);
+        // Metadata without a level belongs to a new cluster, which gets the highest one.
+        boolean hasTimelines =
+                !applied.features().containsKey(FeatureLevelSet.WEIR_VERSION)
+                        || applied.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL;
+        var batch =
+                MetadataBatch.activation(
+                        term,
+                        activationId,
+                        hasTimelines ? Optional.of(timelineIds.get()) : Optional.empty());
         effects.add(new Propose(term, batch, MetadataBatchCodec.encode(batch)));
     }
 
@@ -294,6 +311,9 @@ public final class ActiveController {
                                                 new Reply(
                                                         reply.commandId(),
                                                         reply.outcome(entry.index()))));
+                if (pending.awaitsFirstTimeline() && pending.inFlightCount() == 0) {
+                    activate(term, effects);
+                }
                 decideWaiting(effects);
             }
             case Applied _ ->

@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
@@ -83,9 +84,17 @@ final class PendingProposals {
         return inFlight.size();
     }
 
-    /// Returns whether the in-flight limits allow another batch of the maximum size.
+    /// Returns whether this activation has raised the feature level to one with timelines. Only an
+    /// activation starts a timeline, so this one must be replaced once its proposals are applied.
+    boolean awaitsFirstTimeline() {
+        return image.activation().timelines().formationId().isEmpty()
+                && image.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL;
+    }
+
+    /// Returns whether another batch of the maximum size may be proposed now.
     boolean hasCapacity() {
-        return inFlight.size() < settings.maxInFlightBatches()
+        return !awaitsFirstTimeline()
+                && inFlight.size() < settings.maxInFlightBatches()
                 && inFlightBytes + MetadataBatch.MAX_BYTES <= settings.maxInFlightBytes();
     }
 

@@ -39,8 +39,8 @@ public final class RecoveredImage {
     /// therefore keeps them and reports that leader.
     ///
     /// @param last the survivor's latest image
-    /// @param metadataId a new random id for the metadata log. It makes brokers keep the files of
-    ///   partitions that `last` lacks as orphans, instead of deleting them.
+    /// @param metadataId a new random id for the metadata log and for the timeline on which it
+    ///   continues. Positions that `last` lacks thus do not appear to be ancestors of the result.
     public static ClusterImage of(ClusterImage last, UUID metadataId) {
         var records = new ArrayList<MetadataRecord>();
         for (var broker : last.brokers().all()) {
@@ -71,7 +71,9 @@ public final class RecoveredImage {
         var brokers = new BrokersImage(next.brokers().byId(), offset, next.brokers().memberships());
         return new ClusterImage(
                 offset,
-                next.activation(),
+                last.position().isPresent()
+                        ? next.activation().branch(metadataId, last.offset())
+                        : next.activation(),
                 next.features(),
                 next.topics(),
                 brokers,

@@ -237,6 +237,7 @@ final class LocalRaftLogReader {
         image.configs().byScope().values().forEach(values -> ids.append(new TreeMap<>(values)));
         image.brokers().all().forEach(broker -> ids.append(broker.incarnation()));
         image.topics().all().forEach(topic -> ids.append(topic.topicId()));
+        image.position().ifPresent(ids::append);
         var crc = new CRC32C();
         crc.update(ids.toString().getBytes(StandardCharsets.US_ASCII));
         return new Entry.Present(image.activation().term(), (int) crc.getValue());

@@ -39,7 +39,7 @@ public final class VoterProbe {
         default boolean isRecoveredAfter(UUID ownClusterId, long lastIndex) {
             return this instanceof OtherVoter(var clusterId, var offset)
                     && clusterId.equals(ownClusterId.toString())
-                    && RecoveryEpoch.of(offset) > RecoveryEpoch.of(lastIndex);
+                    && RecoveryEpoch.isRecoveredSince(lastIndex, offset);
         }
     }
 

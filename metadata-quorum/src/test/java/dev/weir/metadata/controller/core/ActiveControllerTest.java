@@ -25,8 +25,8 @@ import dev.weir.metadata.controller.core.ControllerEvent.StreamOpened;
 import dev.weir.metadata.image.ApplyResult.SkipReason;
 import dev.weir.metadata.image.ApplyResult.Skipped;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.ControllerActivated;
 import dev.weir.metadata.record.FeatureLevelSet;
-import dev.weir.metadata.record.MetadataBatch;
 
 import org.junit.jupiter.api.Test;
 
@@ -47,7 +47,7 @@ class ActiveControllerTest {
 
         // Then
         assertThat(log.controller.isActive()).isFalse();
-        assertThat(log.proposed).containsExactly(MetadataBatch.activation(1, 1));
+        assertOnlyActivationIsProposed(log, 1);
         assertThat(log.reply(query)).isEmpty();
         log.commitAll();
         assertThat(log.controller.isActive()).isTrue();
@@ -129,7 +129,7 @@ class ActiveControllerTest {
         assertThat(log.reply(attached)).containsInstanceOf(NotController.class);
         assertThat(log.controller.isActive()).isFalse();
         log.tick(ControllerSettings.DEFAULT.reactivateDelayMs());
-        assertThat(log.proposed).containsExactly(MetadataBatch.activation(1, 2));
+        assertOnlyActivationIsProposed(log, 2);
         log.commitAll();
         assertThat(log.controller.isActive()).isTrue();
         var again = log.submit(createTopic("orders", 1, 1));
@@ -194,7 +194,7 @@ class ActiveControllerTest {
         // Then
         assertThat(log.proposed).isEmpty();
         log.tick(ControllerSettings.DEFAULT.reactivateDelayMs());
-        assertThat(log.proposed).containsExactly(MetadataBatch.activation(1, 1));
+        assertOnlyActivationIsProposed(log, 1);
         var skipped = log.proposed.remove();
         log.handle(
                 new EntryApplied(
@@ -372,5 +372,12 @@ class ActiveControllerTest {
 
     private static Code code(ControllerHarness log, long commandId) {
         return ((Rejected) log.reply(commandId).orElseThrow()).rejection().code();
+    }
+
+    private static void assertOnlyActivationIsProposed(ControllerHarness log, long activationId) {
+        assertThat(log.proposed).hasSize(1);
+        var activated = (ControllerActivated) log.proposed.element().records().getFirst();
+        assertThat(activated.term()).isEqualTo(1);
+        assertThat(activated.activationId()).isEqualTo(activationId);
     }
 }

@@ -156,7 +156,8 @@ final class AdversarialRaftLog {
     }
 
     private static ActiveController newController() {
-        return new ActiveController(ControllerSettings.DEFAULT, ConfigKeys::validate);
+        return new ActiveController(
+                ControllerSettings.DEFAULT, ConfigKeys::validate, UUID::randomUUID);
     }
 
     /// Elects `node` with a random prefix of any node's uncommitted entries. The old leader is not

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 
 /// Runs an [ActiveController] on a simulated single-voter log. The test controls the clock and
 /// decides when proposals are committed.
@@ -33,7 +34,7 @@ final class ControllerHarness {
     private long lastCommandId;
 
     ControllerHarness(ControllerSettings settings) {
-        controller = new ActiveController(settings, ConfigKeys::validate);
+        controller = new ActiveController(settings, ConfigKeys::validate, UUID::randomUUID);
     }
 
     /// Returns a harness with an active controller whose proposals have all been applied.

@@ -100,6 +100,45 @@ class FeatureLevelTest {
         assertThat(brokers.membership(2)).isEqualTo(BrokerMembership.JOINING);
     }
 
+    @Test
+    void newClusterHasATimelineFromItsFirstBatch() {
+        var log = new ControllerHarness(ControllerSettings.DEFAULT);
+        log.handle(new ControllerEvent.BecameLeader(log.term, log.image));
+
+        log.commit();
+
+        assertThat(log.image.position()).isPresent();
+    }
+
+    @Test
+    void upgradedClusterStartsItsFirstTimelineBeforeAnyFurtherChange() {
+        var log = new ControllerHarness(ControllerSettings.DEFAULT);
+        log.image = cluster();
+        log.handle(new ControllerEvent.BecameLeader(log.term, log.image));
+        log.commitAll();
+        long finalize =
+                log.submit(
+                        new ControllerCommand.FinalizeUpgrade(
+                                FeatureLevelSet.RECOVERY_LEVEL, false));
+        long register =
+                log.submit(
+                        ControllerFixtures.register(
+                                1,
+                                ControllerFixtures.incarnation(1),
+                                0,
+                                false,
+                                ControllerFixtures.directory(1)));
+
+        log.commit();
+        assertThat(log.image.position()).isEmpty();
+        log.commit();
+        assertThat(log.image.position()).isPresent();
+        log.commitAll();
+
+        assertThat(log.reply(finalize)).containsInstanceOf(CommandOutcome.Committed.class);
+        assertThat(log.reply(register)).containsInstanceOf(CommandOutcome.Committed.class);
+    }
+
     private static ControllerDecision finalizeUpgrade(
             ClusterImage image, int level, boolean validateOnly) {
         return CommandDispatcher.decide(

@@ -11,6 +11,7 @@ import static dev.weir.metadata.controller.core.ControllerFixtures.rejectionCode
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.TimelineRelation;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.config.TopicDefaults;
@@ -63,7 +64,27 @@ class RecoveredImageTest {
     }
 
     @Test
-    void replacesMetadataIdSoThatUnknownPartitionsAreKept() {
+    void keepsTheFormationAndDescendsOnlyFromWhatTheSurvivorHad() {
+        var survivor = before.image;
+        before.submit(
+                ControllerFixtures.register(
+                        9,
+                        ControllerFixtures.incarnation(9),
+                        0,
+                        false,
+                        ControllerFixtures.directory(9)));
+        before.commitAll();
+
+        var recovered = RecoveredImage.of(survivor, NEW_ID);
+
+        assertThat(recovered.relationTo(survivor.position().orElseThrow()))
+                .isEqualTo(TimelineRelation.DESCENDS);
+        assertThat(recovered.relationTo(before.image.position().orElseThrow()))
+                .isEqualTo(TimelineRelation.DIVERGED);
+    }
+
+    @Test
+    void replacesMetadataId() {
         var image =
                 before.image.with(
                         List.of(
