@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
 import dev.weir.log.journal.Journal;
@@ -159,19 +160,25 @@ public final class DataDirectories implements AutoCloseable {
     /// Records that [#partitions] reflect the image at `offset`. Stray partitions are not removed
     /// before the first call.
     ///
-    /// @param metadataId the id of the metadata log
+    /// @param timelines the timelines of that image
     /// @param isReassigned tests whether, in that image, a partition exists, has no replica on this
     ///   node and is fully replicated; its files are then deleted without delay. Called on a
     ///   background thread
     /// @param onOrphansKnown runs on a background thread whenever [#orphans] may have changed
     public void onImageApplied(
-            UUID metadataId,
+            TimelineHistory timelines,
             long offset,
             Predicate<TopicIdPartition> isReassigned,
             Runnable onOrphansKnown) {
         directories.forEach(
                 directory ->
-                        directory.onImageApplied(metadataId, offset, isReassigned, onOrphansKnown));
+                        directory.onImageApplied(timelines, offset, isReassigned, onOrphansKnown));
+    }
+
+    /// Reads the origins of the directories that have partitions and know their origin. Call it
+    /// before the first image is applied. Blocks on the disk.
+    public List<DirectoryOrigin> origins() {
+        return directories.stream().flatMap(directory -> directory.origin().stream()).toList();
     }
 
     /// Returns the orphaned partitions of all open directories.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.FlushTicket;
 import dev.weir.log.LogDirectory;
@@ -48,6 +49,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /// One open, locked data directory of a node. Owns the partitions in it, their threads, and the
 /// periodic checkpoint, retention and scrubbing tasks.
@@ -129,8 +131,11 @@ public final class DataDirectory implements AutoCloseable {
 
     private volatile Map<TopicIdPartition, Long> highWatermarksWritten = Map.of();
     private final AtomicBoolean confirmed = new AtomicBoolean();
-    private volatile long registrationOffset;
-    private volatile long appliedOffset;
+
+    /// The timelines and the offset of an image.
+    private record AppliedImage(TimelineHistory timelines, long offset) {}
+
+    private volatile AppliedImage applied = new AppliedImage(TimelineHistory.NONE, 0);
 
     private DataDirectory(
             DataDirectoryConfig config, Environment environment, StorageExecutors threads) {
@@ -412,7 +417,7 @@ public final class DataDirectory implements AutoCloseable {
             }
             onLogFailure(e);
         }
-        registrationOffset = metadataOffset;
+
         partitions.onRegistered(metadataOffset);
     }
 
@@ -422,17 +427,18 @@ public final class DataDirectory implements AutoCloseable {
     /// @param isReassigned see [StrayPartitionTracker#deleteReassigned]
     /// @param onRecorded runs after that, when [StrayPartitionTracker#orphans] is up to date
     void onImageApplied(
-            UUID metadataId,
+            TimelineHistory timelines,
             long offset,
             Predicate<TopicIdPartition> isReassigned,
             Runnable onRecorded) {
-        appliedOffset = offset;
-        if (!failed.get() && strays.isOriginOutdated()) {
+        applied = new AppliedImage(timelines, offset);
+        if (!failed.get() && strays.isOriginOutdated(timelines)) {
             runInBackground(
                     () -> {
                         try {
-                            strays.recordOrigin(
-                                    metadataId, registrationOffset, () -> appliedOffset);
+                            // The latest image, so that one write covers a burst of changes.
+                            var latest = applied;
+                            strays.recordOrigin(latest.timelines(), latest.offset());
                         } catch (LogException.DiskFullException e) {
                             LOG.debug(
                                     "No disk space to write the metadata-origin file; retrying at"
@@ -450,6 +456,28 @@ public final class DataDirectory implements AutoCloseable {
 
     LogDirectory logs() {
         return directory;
+    }
+
+    /// Reads the origin of the partitions on disk. Returns empty if it is unknown, or if there are
+    /// only orphans. Blocks on the disk.
+    Optional<DirectoryOrigin> origin() {
+        try {
+            return MetadataOriginMarker.read(directory).flatMap(this::origin);
+        } catch (LogException e) {
+            onLogFailure(e);
+            return Optional.empty();
+        }
+    }
+
+    private Optional<DirectoryOrigin> origin(MetadataOriginMarker stored) {
+        var topicIds =
+                directory.partitions().stream()
+                        .filter(id -> !stored.orphans().contains(id))
+                        .map(TopicIdPartition::topicId)
+                        .collect(Collectors.toSet());
+        return stored.position()
+                .filter(_ -> !topicIds.isEmpty())
+                .map(position -> new DirectoryOrigin(path(), position, topicIds));
     }
 
     StrayPartitionTracker strays() {

@@ -1,24 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import java.util.OptionalInt;
+import dev.weir.common.TimelineHistory;
+import dev.weir.common.TimelineRelation;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.recovery.RecordDisposer;
 
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.HashMap;
 import java.util.List;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /// Finds and deletes stray partitions: those that have files in this data directory but are not
@@ -54,14 +56,11 @@ final class StrayPartitionTracker {
 
     private boolean isClassified;
 
-    /// The hash of the assigned partitions. `recordedHash` is its value when the origin was last
-    /// written.
-    private int assignedHash;
-
-    /// The offset of the image that `assignedHash` is from.
+    /// The offset of the last image that changed the directory's partitions.
     private long assignedOffset;
 
-    private OptionalInt recordedHash = OptionalInt.empty();
+    /// The marker that this process has written last.
+    private @Nullable MetadataOriginMarker recorded;
 
     /// @param inOtherDirectory tests whether the node's replica of a partition is in a different
     ///   directory
@@ -122,7 +121,6 @@ final class StrayPartitionTracker {
         firstSeenMs.keySet().removeAll(assigned);
         firstSeenMs.keySet().removeIf(inOtherDirectory);
         orphans.retainAll(firstSeenMs.keySet());
-        assignedHash = assigned.hashCode();
         assignedOffset = metadataOffset;
     }
 
@@ -186,48 +184,56 @@ final class StrayPartitionTracker {
         }
     }
 
-    /// Returns whether [#recordOrigin] has anything to write.
-    synchronized boolean isOriginOutdated() {
-        return !recordedHash.equals(OptionalInt.of(assignedHash));
+    /// Returns whether [#recordOrigin] has anything to write for an image with these timelines.
+    synchronized boolean isOriginOutdated(TimelineHistory timelines) {
+        return recorded == null
+                || recorded.position()
+                        .map(position -> position.offset() < assignedOffset)
+                        .orElse(timelines.formationId().isPresent());
     }
 
-    /// Persists the metadata under which the assigned partitions exist. The first call also decides
-    /// which strays are orphans. Blocks on the disk; call it from one thread, after an image was
-    /// applied.
+    /// Persists the position of an applied image. The first call also decides which strays are
+    /// orphans. Blocks on the disk; call it from one thread.
     ///
-    /// @param offset supplies the offset of the newest applied image
-    void recordOrigin(UUID metadataId, long registrationOffset, LongSupplier offset) {
-        if (!isOriginOutdated()) {
+    /// @param timelines the timelines of an image at least as new as the registration
+    /// @param offset the offset of that image
+    void recordOrigin(TimelineHistory timelines, long offset) {
+        if (!isOriginOutdated(timelines)) {
             return;
         }
-        classify(metadataId, registrationOffset);
-        int hash;
-        long originOffset;
-        Set<TopicIdPartition> orphansCopy;
+        classify(timelines, offset);
+        MetadataOriginMarker marker;
         synchronized (this) {
-            hash = assignedHash;
-            // The supplier reflects an image only after its assignments were passed to
-            // onImageApplied().
-            originOffset = Math.max(assignedOffset, offset.getAsLong());
-            orphansCopy = new TreeSet<>(orphans);
+            if (offset < assignedOffset) {
+                // A newer image has been applied meanwhile, and its own call follows.
+                return;
+            }
+            marker = new MetadataOriginMarker(timelines.position(offset), new TreeSet<>(orphans));
         }
-        new MetadataOriginMarker(metadataId, originOffset, orphansCopy).write(directory);
+        marker.write(directory);
         synchronized (this) {
-            recordedHash = OptionalInt.of(hash);
+            recorded = marker;
         }
     }
 
-    private synchronized void classify(UUID metadataId, long registrationOffset) {
+    private synchronized void classify(TimelineHistory timelines, long offset) {
         if (isClassified) {
             return;
         }
         if (!hasScanned) {
             // The images so far gave this directory no partition, so they were not passed to it.
-            onImageApplied(Set.of(), registrationOffset);
+            onImageApplied(Set.of(), offset);
         }
         var origin =
                 MetadataOriginMarker.read(directory)
-                        .filter(stored -> stored.isContinuedBy(metadataId, registrationOffset));
+                        .filter(
+                                stored ->
+                                        stored.position()
+                                                .map(
+                                                        position ->
+                                                                timelines.relationTo(
+                                                                        position, offset))
+                                                .equals(Optional.of(TimelineRelation.DESCENDS)));
         for (var id : firstSeenMs.keySet()) {
             if (origin.isEmpty() || origin.get().orphans().contains(id)) {
                 orphans.add(id);

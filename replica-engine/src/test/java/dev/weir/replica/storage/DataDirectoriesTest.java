@@ -3,6 +3,7 @@ package dev.weir.replica.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.checkpoint.BootId;
@@ -271,7 +272,9 @@ class DataDirectoriesTest {
                 };
 
         try (var node = serving(open(opener, extra))) {
-            opened.getFirst().strays().recordOrigin(new UUID(7, 7), 2, () -> 2);
+            opened.getFirst()
+                    .strays()
+                    .recordOrigin(TimelineHistory.NONE.branch(new UUID(7, 7), 0), 2);
             assertThat(node.orphans()).isEmpty();
             nowMs[0] = StrayPartitionTracker.DELETE_DELAY_MS;
             ((DirectoryPartitionRegistry) opened.getFirst().partitions()).removeStrays();

@@ -6,6 +6,7 @@ import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectory;
@@ -72,7 +73,9 @@ import java.util.stream.IntStream;
 /// removal, and stray and orphaned partitions.
 class DataDirectoryTest {
 
-    private static final UUID METADATA_ID = new UUID(7, 7);
+    private static final TimelineHistory TIMELINES = TimelineHistory.NONE.branch(new UUID(7, 7), 0);
+    private static final TimelineHistory FORMED_AGAIN =
+            TimelineHistory.NONE.branch(new UUID(8, 8), 0);
 
     private static final UUID CLUSTER = new UUID(1, 1);
     private static final UUID DIRECTORY = new UUID(2, 2);
@@ -447,7 +450,7 @@ class DataDirectoryTest {
         try (var directory = formatted()) {
             directory.onRegistered(1);
             directory.partitions().apply(1, assigned(2, 1, 0));
-            directory.strays().recordOrigin(METADATA_ID, 1, () -> 1);
+            directory.strays().recordOrigin(TIMELINES, 1);
             accepted(partition(directory, 0), "a");
             accepted(partition(directory, 1), "b");
         }
@@ -512,9 +515,7 @@ class DataDirectoryTest {
         try (var directory = open()) {
             directory.onRegistered(2);
             directory.partitions().apply(2, List.of());
-            directory
-                    .strays()
-                    .recordOrigin(isSameMetadata ? METADATA_ID : new UUID(8, 8), 2, () -> 2);
+            directory.strays().recordOrigin(isSameMetadata ? TIMELINES : FORMED_AGAIN, 2);
 
             directory.strays().deleteReassigned(id(0)::equals);
 
@@ -559,7 +560,7 @@ class DataDirectoryTest {
         try (var directory = open()) {
             directory.onRegistered(2);
             directory.partitions().apply(2, List.of(added(0)));
-            directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
+            directory.strays().recordOrigin(TIMELINES, 2);
 
             directory.partitions().apply(3, List.of(added(1)));
 
@@ -601,7 +602,7 @@ class DataDirectoryTest {
         try (var directory = formatted()) {
             directory.onRegistered(1);
             directory.partitions().apply(1, assigned(2, 1, 0));
-            directory.strays().recordOrigin(METADATA_ID, 1, () -> 1);
+            directory.strays().recordOrigin(TIMELINES, 1);
             accepted(partition(directory, 0), "a");
             accepted(partition(directory, 1), "b");
         }
@@ -611,7 +612,7 @@ class DataDirectoryTest {
         try (var directory = open(disk, path(), BOOT, clocks)) {
             directory.onRegistered(2);
             directory.partitions().apply(2, assigned(2, 2, 1));
-            directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
+            directory.strays().recordOrigin(TIMELINES, 2);
             var partitions = (DirectoryPartitionRegistry) directory.partitions();
 
             nowMs[0] = StrayPartitionTracker.DELETE_DELAY_MS - 1;
@@ -626,19 +627,33 @@ class DataDirectoryTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"reformatted", "rolled back", "origin lost"})
+    @ValueSource(
+            strings = {
+                "reformatted",
+                "rolled back",
+                "rolled back and grown",
+                "no timeline",
+                "origin lost"
+            })
     void keepsPartitionsOfOtherMetadataUntilTheyAreDeletedExplicitly(String fault)
             throws Exception {
         try (var directory = formatted()) {
             directory.onRegistered(1);
             directory.partitions().apply(20, assigned(2, 1, 0));
-            directory.strays().recordOrigin(METADATA_ID, 1, () -> 20);
+            directory.strays().recordOrigin(TIMELINES, 20);
             accepted(partition(directory, 0), "a");
         }
         if (fault.equals("origin lost")) {
             Files.delete(path().resolve("metadata-origin"));
         }
-        var metadataId = fault.equals("reformatted") ? new UUID(8, 8) : METADATA_ID;
+        var timelines =
+                switch (fault) {
+                    case "reformatted" -> FORMED_AGAIN;
+                    case "rolled back", "rolled back and grown" ->
+                            TIMELINES.branch(new UUID(9, 9), 5);
+                    case "no timeline" -> TimelineHistory.NONE;
+                    default -> TIMELINES;
+                };
         long firstRegistration = fault.equals("rolled back") ? 10 : 30;
         var files = path().resolve(id(0).directoryName());
         var nowMs = new long[1];
@@ -647,7 +662,7 @@ class DataDirectoryTest {
             try (var directory = open(disk, path(), BOOT, clocks)) {
                 directory.onRegistered(registration);
                 directory.partitions().apply(registration, assigned(2, 2, 1));
-                directory.strays().recordOrigin(metadataId, registration, () -> registration);
+                directory.strays().recordOrigin(timelines, registration);
                 nowMs[0] += 30 * StrayPartitionTracker.DELETE_DELAY_MS;
                 ((DirectoryPartitionRegistry) directory.partitions()).removeStrays();
 
@@ -664,18 +679,33 @@ class DataDirectoryTest {
     }
 
     @Test
+    void originFollowsLeaderChanges() {
+        writeTwoPartitions();
+        try (var directory = open()) {
+            directory.onRegistered(2);
+            directory.partitions().apply(2, assigned(2, 2, 0));
+            directory.strays().recordOrigin(TIMELINES, 2);
+            directory.partitions().apply(3, assigned(2, 3, 0));
+            directory.strays().recordOrigin(TIMELINES, 3);
+
+            assertThat(directory.origin().map(DirectoryOrigin::position))
+                    .isEqualTo(TIMELINES.position(3));
+        }
+    }
+
+    @Test
     void rollbackIsDetectedWhenOriginWasWrittenWhileAnImageWasApplied() {
         try (var directory = formatted()) {
             directory.onRegistered(1);
             directory.partitions().apply(20, assigned(2, 1, 0));
             // The write queued by image 5 runs before image 20 is reported as applied.
-            directory.strays().recordOrigin(METADATA_ID, 1, () -> 5);
+            directory.strays().recordOrigin(TIMELINES, 5);
             accepted(partition(directory, 0), "a");
         }
         try (var directory = open()) {
             directory.onRegistered(10);
             directory.partitions().apply(10, assigned(2, 2, 1));
-            directory.strays().recordOrigin(METADATA_ID, 10, () -> 10);
+            directory.strays().recordOrigin(TIMELINES, 10);
 
             assertThat(directory.strays().orphans())
                     .contains(new OrphanedPartition(id(0), path().resolve(id(0).directoryName())));
@@ -694,7 +724,7 @@ class DataDirectoryTest {
         try (var directory = open()) {
             directory.onRegistered(2);
             directory.partitions().apply(2, assigned(2, 2, 1));
-            directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
+            directory.strays().recordOrigin(TIMELINES, 2);
             var partitions = (DirectoryPartitionRegistry) directory.partitions();
 
             partitions.removeStrays();
@@ -719,7 +749,7 @@ class DataDirectoryTest {
         try (var directory = open()) {
             directory.onRegistered(2);
             directory.partitions().apply(2, assigned(2, 2, 1));
-            directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
+            directory.strays().recordOrigin(TIMELINES, 2);
 
             directory.strays().discardLeftovers(id(0), 0);
         }
@@ -738,7 +768,7 @@ class DataDirectoryTest {
         try (var directory = formatted()) {
             directory.onRegistered(1);
             directory.partitions().apply(1, assigned(2, 1, 0));
-            directory.strays().recordOrigin(METADATA_ID, 1, () -> 1);
+            directory.strays().recordOrigin(TIMELINES, 1);
             accepted(partition(directory, 0), "a");
         }
         var nowMs = new long[1];
@@ -746,7 +776,7 @@ class DataDirectoryTest {
         try (var directory = open(disk, path(), BOOT, clocks)) {
             directory.onRegistered(2);
             directory.partitions().apply(2, assigned(2, 2, 1));
-            directory.strays().recordOrigin(METADATA_ID, 2, () -> 2);
+            directory.strays().recordOrigin(TIMELINES, 2);
             directory.partitions().apply(3, List.of(assigned(0, 3)));
             nowMs[0] = StrayPartitionTracker.DELETE_DELAY_MS;
             ((DirectoryPartitionRegistry) directory.partitions()).removeStrays();
