@@ -32,6 +32,7 @@ import dev.weir.broker.limits.SegmentMemory;
 import dev.weir.broker.limits.TopicMemory;
 import dev.weir.broker.logging.Logging;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
+import dev.weir.broker.metadata.DirectoryOriginCheck;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.ProducerIdAllocator;
 import dev.weir.broker.metadata.ReplicaAssignmentApplier;
@@ -308,7 +309,8 @@ public final class BrokerNode implements AutoCloseable {
                 tls == null
                         ? PeerSecurity.plaintext()
                         : PeerSecurity.of(config, tls, metrics, audit);
-        var metadata = startMetadata(loops, peers);
+        var origins = new DirectoryOriginCheck(data.origins());
+        var metadata = startMetadata(origins, loops, peers);
         metadataAccess = metadata;
         var source = metadata.source();
         var pauses = PauseDetector.instance();
@@ -378,7 +380,7 @@ public final class BrokerNode implements AutoCloseable {
                         stallMonitor::areEventLoopsStalled,
                         source::image,
                         metadata::readinessFailure));
-        membership = join(data, retention, metadata, stallMonitor, requests);
+        membership = join(data, origins, retention, metadata, stallMonitor, requests);
         var voterChanges = services.voterChanges();
         var ready =
                 membership
@@ -445,11 +447,15 @@ public final class BrokerNode implements AutoCloseable {
         var _ = source.subscribe(new CatchUpThrottleUpdater(config.nodeId(), throttles));
     }
 
-    private NodeMetadataAccess startMetadata(EventLoops loops, PeerSecurity peers) {
-        var metadata = new NodeMetadataAccess(config, loops, peers, metrics.registry(), halt);
+    private NodeMetadataAccess startMetadata(
+            DirectoryOriginCheck origins, EventLoops loops, PeerSecurity peers) {
+        var metadata =
+                new NodeMetadataAccess(
+                        config, origins.latestPosition(), loops, peers, metrics.registry(), halt);
         shutdown.add(Component.METADATA, metadata::close);
         shutdown.add(Component.LEADERSHIP, metadata::transferLeadership);
         problems.addSource(metadata::divergence);
+        problems.addSource(metadata::timelineMismatch);
         problems.addSource(metadata::loopbackVoter);
         problems.addSource(metadata::duplicate);
         problems.addSource(metadata::tlsProblem);
@@ -610,6 +616,7 @@ public final class BrokerNode implements AutoCloseable {
     /// unfenced.
     private BrokerLifecycleManager join(
             DataDirectories data,
+            DirectoryOriginCheck origins,
             RetentionWarningMonitor retention,
             NodeMetadataAccess metadata,
             StallMonitor stallMonitor,
@@ -657,7 +664,7 @@ public final class BrokerNode implements AutoCloseable {
                                 gc::pressure,
                                 offset -> {
                                     data.onRegistered(offset);
-                                    feed.start(offset);
+                                    feed.start(offset, origins, joined.join()::refuseStart);
                                 },
                                 metadata::describe,
                                 reason -> halt.halt(reason, null)));

@@ -10,11 +10,15 @@ import dev.weir.broker.controller.QuorumRoleClient;
 import dev.weir.broker.controller.QuorumRoleGrpcHandler;
 import dev.weir.broker.controller.SwitchableMetadataSource;
 import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.metadata.TimelineMessages;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.peer.PeerSecurity;
 import dev.weir.broker.peer.PeerTlsMonitor;
+import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.problem.core.Severity;
+import dev.weir.common.TimelinePosition;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.IdentityProbe;
@@ -45,9 +49,11 @@ final class NodeMetadataAccess implements AutoCloseable {
 
     /// Starts this node's quorum member, or starts fetching metadata in the background.
     ///
+    /// @param storedPosition the position under which the data directories were last used
     /// @throws dev.weir.metadata.QuorumException if the node cannot take part in the quorum
     NodeMetadataAccess(
             BrokerConfig config,
+            Optional<TimelinePosition> storedPosition,
             EventLoops loops,
             PeerSecurity peers,
             MeterRegistry meters,
@@ -64,7 +70,15 @@ final class NodeMetadataAccess implements AutoCloseable {
                         node ->
                                 new QuorumRoleClient(
                                         config.clusterId(), address(node), channels::open));
-        roles = new QuorumRoleManager(config, source, channels::open, peers.voters(), meters, halt);
+        roles =
+                new QuorumRoleManager(
+                        config,
+                        source,
+                        storedPosition,
+                        channels::open,
+                        peers.voters(),
+                        meters,
+                        halt);
         tlsMonitor =
                 new PeerTlsMonitor(
                         peers.probe()::check, new PeerTlsTargets(config, source, this::quorum));
@@ -137,6 +151,10 @@ final class NodeMetadataAccess implements AutoCloseable {
     }
 
     private String describeObserver() {
+        var mismatch = source.timelineMismatch();
+        if (mismatch.isPresent()) {
+            return mismatch.get();
+        }
         if (source.image().offset() == 0) {
             var refusal = source.feedRefusal();
             if (refusal.isPresent()) {
@@ -187,6 +205,21 @@ final class NodeMetadataAccess implements AutoCloseable {
         return roles.member().flatMap(VoterMetadataAccess::divergence);
     }
 
+    /// Returns metadata that this node refuses, or the nodes that refuse this voter's.
+    Optional<NodeProblem> timelineMismatch() {
+        return source.timelineMismatch()
+                .map(
+                        cause ->
+                                new NodeProblem(
+                                        HealthCode.TIMELINE_MISMATCH,
+                                        Severity.BROKEN,
+                                        cause,
+                                        "Do not replace this node's disk; "
+                                                + TimelineMessages.RUNBOOK
+                                                + "."))
+                .or(() -> roles.member().flatMap(VoterMetadataAccess::mismatchedObservers));
+    }
+
     /// Returns a voter on another host that this node connects to on loopback.
     Optional<NodeProblem> loopbackVoter() {
         return roles.member()
@@ -204,12 +237,13 @@ final class NodeMetadataAccess implements AutoCloseable {
         return hasTls() ? tlsMonitor.problem() : Optional.empty();
     }
 
-    /// Returns why TLS, cluster formation or the checks between voters keep this node from
+    /// Returns why TLS, cluster formation or the checks of the metadata keep this node from
     /// starting, in one line for an operator.
     Optional<String> startBlocker() {
         return tlsMonitor
                 .failure()
                 .or(roles.formation()::blocker)
+                .or(source::timelineMismatch)
                 .or(() -> quorum().flatMap(this::admissionBlocker));
     }
 

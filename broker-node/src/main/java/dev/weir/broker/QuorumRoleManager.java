@@ -11,6 +11,7 @@ import dev.weir.broker.controller.SwitchableMetadataSource;
 import dev.weir.broker.formation.ClusterFormation;
 import dev.weir.broker.metadata.QuorumRole;
 import dev.weir.broker.metadata.QuorumRoleAdmin;
+import dev.weir.common.TimelinePosition;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.QuorumException;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -45,6 +47,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Keeps a node in the role that the Raft configuration gives it, voter or observer, and changes
 /// the role while the node runs (ADR 0031).
@@ -78,6 +81,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
 
     private final BrokerConfig config;
     private final SwitchableMetadataSource source;
+    private final Optional<TimelinePosition> storedPosition;
     private final Function<Endpoint, ManagedChannel> channelFactory;
     private final VoterConnections voterConnections;
     private final MeterRegistry meters;
@@ -100,16 +104,19 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
 
     private boolean hasLoggedReplacedDisk;
 
+    /// @param storedPosition the position under which the data directories were last used
     /// @param channelFactory opens a new channel to an internal listener
     QuorumRoleManager(
             BrokerConfig config,
             SwitchableMetadataSource source,
+            Optional<TimelinePosition> storedPosition,
             Function<Endpoint, ManagedChannel> channelFactory,
             VoterConnections voterConnections,
             MeterRegistry meters,
             HaltCallback halt) {
         this.config = config;
         this.source = source;
+        this.storedPosition = storedPosition;
         this.channelFactory = channelFactory;
         this.voterConnections = voterConnections;
         this.meters = meters;
@@ -215,12 +222,19 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                 new ObserverMetadataReplica(
                         config.clusterId(),
                         config.nodeId(),
+                        this::position,
                         this::feedAddresses,
                         channelFactory,
                         source::onPossibleLeaderChange);
         observer = started;
         started.start(halt);
         return started;
+    }
+
+    /// Returns the latest position that this node has applied, in this process or an earlier one.
+    private Optional<TimelinePosition> position() {
+        return Stream.concat(storedPosition.stream(), source.image().position().stream())
+                .max(Comparator.comparingLong(TimelinePosition::offset));
     }
 
     /// Returns no address while another process may be running as the voter with this node id, so

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.broker.metadata.DirectoryOriginCheck;
 import dev.weir.broker.metadata.LatestImageDispatcher;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.ReplicaAssignmentApplier;
@@ -9,6 +10,7 @@ import dev.weir.metadata.watch.ImageSubscription;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
 /// Applies metadata images to this node's replicas, on a dedicated thread. Images are ignored until
@@ -45,8 +47,21 @@ final class ReplicaMetadataPublisher implements AutoCloseable {
         subscription = metadata.subscribe(feed);
     }
 
-    /// Starts applying images whose offset is at least `fromOffset`.
-    void start(long fromOffset) {
+    /// Starts applying images whose offset is at least `fromOffset`, unless `origins` refuses the
+    /// first of them.
+    ///
+    /// @param onRefused receives the reason; must not block
+    void start(long fromOffset, DirectoryOriginCheck origins, Consumer<String> onRefused) {
+        var _ =
+                metadata.imageAtLeast(fromOffset)
+                        .thenApply(origins::refusal)
+                        .thenAccept(
+                                refusal ->
+                                        refusal.ifPresentOrElse(
+                                                onRefused, () -> start(fromOffset)));
+    }
+
+    private void start(long fromOffset) {
         assigner = assignerFactory.apply(fromOffset);
         feed.onSnapshot(metadata.image());
     }

@@ -3,10 +3,13 @@ package dev.weir.broker;
 
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.controller.MetadataFeedGrpcHandler;
+import dev.weir.broker.controller.ObserverTimelineTracker;
+import dev.weir.broker.metadata.TimelineMessages;
 import dev.weir.broker.metadata.VoterMetadataReplica;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
+import dev.weir.common.TimelineRelation;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
@@ -90,6 +93,29 @@ final class VoterMetadataAccess implements AutoCloseable {
                                         Severity.BROKEN,
                                         difference,
                                         VoterAdmissionGate.DIVERGENCE_REMEDY + "."));
+    }
+
+    /// Returns the nodes that have called this voter with metadata that it does not continue.
+    Optional<NodeProblem> mismatchedObservers() {
+        var mismatches = feeds.mismatchedObservers();
+        if (mismatches.isEmpty()) {
+            return Optional.empty();
+        }
+        var cause =
+                mismatches.containsValue(TimelineRelation.DIVERGED)
+                        ? "have applied changes that this voter lacks, because its metadata was"
+                                + " rolled back"
+                        : "belong to another formation of a cluster with this id";
+        return Optional.of(
+                new NodeProblem(
+                        HealthCode.TIMELINE_MISMATCH,
+                        Severity.BROKEN,
+                        "node(s) %s %s; they may hold records that the cluster does not serve"
+                                .formatted(mismatches.keySet(), cause),
+                        "Stop the producers, and do not replace the disks of these nodes; %s. This finding ends when they join, or %d minutes after their last call."
+                                .formatted(
+                                        TimelineMessages.RUNBOOK,
+                                        ObserverTimelineTracker.REMEMBERED_MINUTES)));
     }
 
     /// Returns a voter on another host that this node connects to on loopback.

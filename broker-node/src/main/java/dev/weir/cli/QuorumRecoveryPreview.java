@@ -97,7 +97,10 @@ final class QuorumRecoveryPreview {
                 "If several voters survive, recover only the one with the highest term, and then"
                         + " the highest offset.");
         out.println();
-        out.println("Voters to remove:");
+        out.println(
+                plan.unreachable().isEmpty() && plan.running().isEmpty()
+                        ? "There are no other voters."
+                        : "Voters to remove:");
         plan.unreachable()
                 .forEach(
                         voter ->

@@ -54,13 +54,21 @@ import java.util.stream.Stream;
             "",
             "Examples:",
             "  weir recover-quorum --config weir.properties",
-            "  weir recover-quorum --config weir.properties --execute"
+            "  weir recover-quorum --config weir.properties --execute",
+            "  weir recover-quorum --config weir.properties --after-rollback --execute"
         })
 final class RecoverQuorumCommand implements Callable<Integer> {
     @Mixin private NodeConfigOption configFile = new NodeConfigOption();
 
     @Option(names = "--execute", description = "Make this node the only voter.")
     private boolean isExecuted;
+
+    @Option(
+            names = "--after-rollback",
+            description =
+                    "Also recover a node that is the only voter already. Use it after its metadata"
+                        + " was restored from an older copy, so that the other nodes can join it.")
+    private boolean isAfterRollback;
 
     @Mixin private OutputOption output = new OutputOption();
 
@@ -102,7 +110,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         return 0;
     }
 
-    private static Plan plan(
+    private Plan plan(
             QuorumRecovery recovery, BrokerConfig config, Map<Integer, Endpoint> configured) {
         if (config.find(BrokerConfigKey.TLS_DIR) == null) {
             return plan(recovery, PeerSecurity.plaintext(), configured);
@@ -117,9 +125,9 @@ final class RecoverQuorumCommand implements Callable<Integer> {
 
     /// Refuses to treat a voter as lost if only TLS keeps it from responding. It may be part of a
     /// working majority.
-    private static Plan plan(
+    private Plan plan(
             QuorumRecovery recovery, PeerSecurity peers, Map<Integer, Endpoint> configured) {
-        var plan = recovery.plan(configured, peers.voters());
+        var plan = recovery.plan(configured, peers.voters(), isAfterRollback);
         if (plan instanceof Plan.Recoverable recoverable) {
             for (var voter : recoverable.unreachable()) {
                 Stream.of(

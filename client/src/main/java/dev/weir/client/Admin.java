@@ -19,6 +19,7 @@ import dev.weir.api.v1.DeleteGroupRequest;
 import dev.weir.api.v1.DeleteRecordsRequest;
 import dev.weir.api.v1.DeleteTopicRequest;
 import dev.weir.api.v1.DescribeClusterRequest;
+import dev.weir.api.v1.DescribeClusterResponse;
 import dev.weir.api.v1.DescribeConfigsRequest;
 import dev.weir.api.v1.DescribeGroupRequest;
 import dev.weir.api.v1.DescribeNodesRequest;
@@ -376,6 +377,17 @@ public final class Admin {
                         .map(ClusterDescription.Broker::address)
                         .toList());
         return cluster;
+    }
+
+    /// Returns a protocol message with the timeline position of the cluster's metadata, and its
+    /// relation to an earlier position. This shows whether the cluster has since been formed again
+    /// or rolled back, which its id does not.
+    ///
+    /// @param earlierPosition the position from an earlier call, or an empty string
+    public DescribeClusterResponse describeTimeline(String earlierPosition) {
+        var request =
+                DescribeClusterRequest.newBuilder().setEarlierPosition(earlierPosition).build();
+        return query(stub -> stub.describeCluster(request));
     }
 
     /// Returns the state of the metadata quorum, including its leader and voters.

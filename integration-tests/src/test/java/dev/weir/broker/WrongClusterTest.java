@@ -45,6 +45,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
@@ -139,6 +140,7 @@ class WrongClusterTest {
                 new ObserverMetadataReplica(
                         intended.config().clusterId(),
                         2,
+                        Optional::empty,
                         () -> addresses,
                         address -> {
                             contacted.add(address);

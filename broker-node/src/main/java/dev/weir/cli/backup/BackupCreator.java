@@ -75,6 +75,9 @@ public final class BackupCreator {
 
     private long nextCheckpointNs = System.nanoTime();
 
+    /// The cluster's timeline position after the run has read its metadata.
+    private @Nullable String position;
+
     /// The result of a run.
     ///
     /// @param manifest the contents of the backup after the run
@@ -154,6 +157,8 @@ public final class BackupCreator {
                     "%s holds a backup of cluster %s, but this is cluster %s: specify another directory"
                             .formatted(directory.root(), resumed.clusterId(), clusterId));
         }
+        var source = new BackupSourceCheck(admin, retrier, directory.root());
+        position = source.requireDescent(resumed.position() == null ? previous.position() : resumed.position());
         requireDiscardable(previous, options);
         var security = readSecurity(options.skipsSecurity());
         // A topic that is created while the offsets are read may already have their output.
@@ -164,8 +169,11 @@ public final class BackupCreator {
         var unfinished = withGroupsOf(previous, resumed);
         createTasks(select(listed, options.filter(), previous), previous, unfinished);
         var groupConfigs = readGroupConfigs();
-        directory.begin(previous, resumed);
+        position = source.requireDescent(position);
+        directory.begin(previous, resumed.withPosition(position));
         copy(unfinished);
+ // A cluster that was formed again during a long run would report every topic as deleted.
+ position = source.requireDescent(position);
 
         var selection = selectOffsets(previous, options, groups.result(listedBefore, listed));
         for (var topic : progress()) {
@@ -183,7 +191,7 @@ public final class BackupCreator {
                         selection.topics(),
                         groupConfigs,
                         security == null ? previous.security() : security,
-                        selection.held());
+                        selection.held(), position);
         var uncommitted = new ArrayList<>(diverged(unfinished));
         unfinished.currentTopics().stream()
                 .filter(each -> options.filter().test(each.name()) && isDeleted(each))
@@ -501,7 +509,7 @@ public final class BackupCreator {
                 .forEach(topics::add);
         directory.saveCheckpoint(
                 new BackupManifest(
-                        resumed.clusterId(), resumed.run(), startedAtMs, topics, Map.of()));
+resumed.clusterId(), resumed.run(), startedAtMs, topics, Map.of()).withPosition(position));
         long nowNs = System.nanoTime();
         nextCheckpointNs =
                 nowNs

@@ -68,14 +68,11 @@ public final class RetentionWarningMonitor {
                                 image.topics().partition(id).stream()
                                         .mapToInt(PartitionState::uncleanEpoch)
                                         .findAny());
-        TopicDefaults.metadataId(image)
-                .ifPresent(
-                        id ->
-                                data.onImageApplied(
-                                        id,
-                                        image.offset(),
-                                        partition -> isReassigned(image, partition),
-                                        this::checkQuarantine));
+        data.onImageApplied(
+                image.activation().timelines(),
+                image.offset(),
+                partition -> isReassigned(image, partition),
+                this::checkQuarantine);
         var unreported = TopicDefaults.unreportedBrokers(image);
         // Ignore this node, whose own report is still in flight during startup.
         boolean isPending =

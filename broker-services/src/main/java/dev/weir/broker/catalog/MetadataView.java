@@ -12,6 +12,8 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.common.TimelinePosition;
+import dev.weir.common.TimelineRelation;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
@@ -98,6 +100,16 @@ public final class MetadataView {
     /// Returns the cluster's feature level, or 0 if none has been set yet.
     public int featureLevel() {
         return image.features().getOrDefault(FeatureLevelSet.WEIR_VERSION, 0);
+    }
+
+    /// Returns the timeline position, or empty below feature level 7.
+    public Optional<TimelinePosition> position() {
+        return image.position();
+    }
+
+    /// Returns how this metadata relates to `position`.
+    public TimelineRelation relationTo(TimelinePosition position) {
+        return image.relationTo(position);
     }
 
     /// Returns the lowest producer id that has never been allocated.

@@ -5,8 +5,11 @@ import dev.weir.api.internal.v1.FeedMetadataRequest;
 import dev.weir.api.internal.v1.FeedMetadataResponse;
 import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.internal.v1.QuorumView;
+import dev.weir.broker.metadata.TimelineMessages;
 import dev.weir.client.net.ActivityInterceptor;
 import dev.weir.client.net.TransferProgress;
+import dev.weir.common.TimelinePosition;
+import dev.weir.common.TimelineRelation;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.mailbox.PeriodicTask;
 import dev.weir.metadata.MetadataException;
@@ -43,6 +46,9 @@ import java.util.function.Supplier;
 /// switches to the next voter when the stream ends, stalls, or its voter has no leader, and always
 /// resumes after the last offset received.
 ///
+/// It never publishes an image that lacks changes which the node has applied (ADR 0045). A starting
+/// node makes an exception after a quorum recovery, or if its position is too old to be compared.
+///
 /// State is confined to a dedicated thread, which also publishes the images.
 final class MetadataFeedClient implements AutoCloseable {
 
@@ -53,6 +59,12 @@ final class MetadataFeedClient implements AutoCloseable {
 
     /// How long a voter may report no leader before the next one is tried.
     private static final long LEADERLESS_TIMEOUT_MS = 1_500;
+
+    /// The delay before trying the next voter after one whose metadata does not match.
+    private static final long MISMATCH_RETRY_MS = 500;
+
+    /// How long a voter may be behind this node before the next one is tried.
+    private static final long BEHIND_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
 
     /// How long a voter may send nothing before the next one is tried.
     private static final long IDLE_TIMEOUT_MS = 3 * MetadataFeedStream.KEEPALIVE_INTERVAL_MS;
@@ -77,13 +89,14 @@ final class MetadataFeedClient implements AutoCloseable {
         /// Called with the voter's view of the quorum.
         void onQuorum(QuorumView view);
 
-        /// Called once if the quorum was recovered after [#image], which may contain changes that
-        /// the recovered metadata lacks. The feed has ended for good (ADR 0032).
-        void onQuorumRecovered();
+        /// Returns the position from which the first image must descend, if there is one.
+        Optional<TimelinePosition> initialPosition();
 
-        /// Called once if this build does not support the cluster's feature level. The feed has
-        /// ended for good.
-        void onUnsupportedFeatureLevel(String reason);
+        /// Called once if this process cannot follow the cluster's metadata. The feed has ended for
+        /// good.
+        ///
+        /// @param reason the cause and the remedy, in one line
+        void onFatal(String reason);
     }
 
     private final UUID clusterId;
@@ -94,6 +107,7 @@ final class MetadataFeedClient implements AutoCloseable {
     private final ScheduledThreadPoolExecutor executor;
     private volatile @Nullable Feed feed;
     private volatile @Nullable String refusal;
+    private volatile @Nullable String mismatch;
     private QuorumView view = QuorumView.getDefaultInstance();
     private final Map<Endpoint, Long> lastWarnedAtNs = new HashMap<>();
     private int attempts;
@@ -155,6 +169,12 @@ final class MetadataFeedClient implements AutoCloseable {
         return Optional.ofNullable(refusal);
     }
 
+    /// Returns why the metadata of a voter does not continue this node's, unless another voter has
+    /// sent a matching image since. Thread-safe.
+    Optional<String> mismatch() {
+        return Optional.ofNullable(mismatch);
+    }
+
     /// Returns the channel to the current voter for metadata history requests, or `null` if there
     /// is none. Thread-safe.
     @Nullable ManagedChannel channel() {
@@ -187,7 +207,9 @@ final class MetadataFeedClient implements AutoCloseable {
         }
         lastWarnedAtNs.keySet().retainAll(candidates);
         var address = candidates.get(attempts++ % candidates.size());
-        var next = new Feed(address, channelFactory.apply(address));
+        var image = receiver.image();
+        var position = image.offset() > 0 ? image.position() : receiver.initialPosition();
+        var next = new Feed(address, channelFactory.apply(address), position);
         feed = next;
         MetadataFeedServiceGrpc.newStub(next.channel)
                 .withInterceptors(next.connection)
@@ -195,7 +217,10 @@ final class MetadataFeedClient implements AutoCloseable {
                         FeedMetadataRequest.newBuilder()
                                 .setClusterId(MetadataProtoConverter.bytes(clusterId))
                                 .setNodeId(nodeId)
-                                .setAfterOffset(receiver.image().offset())
+                                .setAfterOffset(
+                                        position.map(TimelinePosition::offset)
+                                                .orElse(image.offset()))
+                                .setPosition(position.map(TimelinePosition::toString).orElse(""))
                                 .build(),
                         next);
     }
@@ -293,6 +318,11 @@ final class MetadataFeedClient implements AutoCloseable {
 
         private final Endpoint address;
         private final ManagedChannel channel;
+
+        /// This node's position when the feed was opened.
+        private final Optional<TimelinePosition> openedAt;
+
+        private final long openedAtNs = System.nanoTime();
         private final ActivityInterceptor connection = new ActivityInterceptor();
         private final TransferProgress progress = new TransferProgress(connection::activity);
         private final MetadataFeedCodec.ImageAssembler assembler =
@@ -301,7 +331,9 @@ final class MetadataFeedClient implements AutoCloseable {
         private volatile boolean hasReceivedImage;
         private long lastReceivedAtNs = System.nanoTime();
 
-        private Feed(Endpoint address, ManagedChannel channel) {
+        private Feed(
+                Endpoint address, ManagedChannel channel, Optional<TimelinePosition> openedAt) {
+            this.openedAt = openedAt;
             this.address = address;
             this.channel = channel;
         }
@@ -331,15 +363,7 @@ final class MetadataFeedClient implements AutoCloseable {
             lastReceivedAtNs = System.nanoTime();
             try {
                 switch (response.getEventCase()) {
-                    case IMAGE ->
-                            assembler
-                                    .add(response.getImage())
-                                    .filter(image -> isOfSameEpoch(image.offset()))
-                                    .ifPresent(
-                                            image -> {
-                                                hasReceivedImage = true;
-                                                receiver.onImage(image);
-                                            });
+                    case IMAGE -> assembler.add(response.getImage()).ifPresent(this::onImage);
                     case CHANGE -> {
                         var applied =
                                 MetadataFeedCodec.applyChange(
@@ -351,37 +375,115 @@ final class MetadataFeedClient implements AutoCloseable {
                 }
             } catch (UnsupportedFeatureLevelException e) {
                 // Every voter would send the same metadata.
-                isClosed = true;
-                onFeedEnded(this, "unsupported feature level");
-                receiver.onUnsupportedFeatureLevel(String.valueOf(e.getMessage()));
+                endForGood(String.valueOf(e.getMessage()));
             } catch (MetadataException | IllegalArgumentException e) {
                 LOG.warn("Received an invalid message on the metadata feed from {}", address, e);
                 onFeedEnded(this, "invalid message");
             }
         }
 
-        /// Ends the feed unless the voter's metadata, which has reached `offset`, continues this
-        /// node's. They differ if only one of them is from before a recovery of the quorum.
-        private boolean isOfSameEpoch(long offset) {
-            long ownOffset = receiver.image().offset();
-            if (ownOffset == 0 || RecoveryEpoch.of(offset) == RecoveryEpoch.of(ownOffset)) {
-                return true;
+        private void onImage(ClusterImage image) {
+            var own = receiver.image().position().or(() -> openedAt);
+            var relation = own.map(image::relationTo).orElse(TimelineRelation.UNKNOWN);
+            if (!mayFollow(own, relation, image.offset(), view.hasLeaderId())) {
+                return;
             }
-            if (offset < ownOffset) {
+            if (relation == TimelineRelation.BEHIND) {
+                onFeedEnded(this, "the voter sent an older image", RETRY_MS);
+            } else if (relation == TimelineRelation.UNKNOWN
+                    && receiver.image().position().isPresent()) {
+                // A starting node keeps the replicas that the image lacks as orphans.
+                endForGood(
+                        "this process has missed too many controller changes to verify the cluster"
+                                + " metadata: start this node again");
+            } else {
+                hasReceivedImage = true;
+                mismatch = null;
+                receiver.onImage(image);
+            }
+        }
+
+        /// Returns how the voter's metadata relates to this node's, before it has sent an image.
+        private TimelineRelation relationOf(QuorumView voter) {
+            var relation = TimelineRelation.parse(voter.getRelation());
+            var image = receiver.image();
+            // A voter that is merely lagging is at an ancestor of this node's image.
+            boolean isOnOtherBranch =
+                    relation == TimelineRelation.BEHIND
+                            && image.position().isPresent()
+                            && TimelinePosition.parse(voter.getPosition())
+                                    .filter(
+                                            position ->
+                                                    image.relationTo(position)
+                                                            == TimelineRelation.DIVERGED)
+                                    .isPresent();
+            return isOnOtherBranch ? TimelineRelation.DIVERGED : relation;
+        }
+
+        /// Ends the feed if the voter's metadata, which has reached `offset`, is known not to
+        /// continue this node's.
+        private boolean mayFollow(
+                Optional<TimelinePosition> own,
+                TimelineRelation relation,
+                long offset,
+                boolean hasLeader) {
+            long appliedOffset = receiver.image().offset();
+            if (own.isPresent() && relation == TimelineRelation.OTHER_FORMATION) {
+                // The original voters may still run at other addresses.
+                skipMismatched(TimelineMessages.formedAgain(own.get()));
+            } else if (RecoveryEpoch.isRecoveredSince(offset, appliedOffset)) {
                 onFeedEnded(
                         this,
                         "the voter does not have the metadata of the recovered quorum",
                         RETRY_MS);
+            } else if (appliedOffset > 0 && RecoveryEpoch.isRecoveredSince(appliedOffset, offset)) {
+                // Even if nothing was lost, the controller accepts only a new process (ADR 0032).
+                endForGood(
+                        "the metadata quorum was recovered with 'weir recover-quorum', and this"
+                            + " process may have metadata that was lost: start this node again");
+            } else if (own.isEmpty()
+                    || relation != TimelineRelation.DIVERGED
+                    || RecoveryEpoch.isRecoveredSince(own.get().offset(), offset)) {
+                return true;
+            } else if (appliedOffset > 0 && hasLeader) {
+                // That controller knows this process, and would accept its requests.
+                endForGood(TimelineMessages.rolledBack(own.get()));
             } else {
-                isClosed = true;
-                onFeedEnded(this, "the quorum was recovered");
-                receiver.onQuorumRecovered();
+                skipMismatched(TimelineMessages.rolledBack(own.get()));
             }
             return false;
         }
 
+        private void skipMismatched(String cause) {
+            var description = "refused the metadata of " + address + ": " + cause;
+            if (mismatch == null) {
+                LOG.error("This node {}", description);
+            }
+            mismatch = description;
+            // Commands for the leader's node id might reach the controller of that metadata.
+            view = view.toBuilder().clearLeaderId().build();
+            receiver.onQuorum(view);
+            onFeedEnded(this, cause, MISMATCH_RETRY_MS);
+        }
+
+        private void endForGood(String reason) {
+            isClosed = true;
+            onFeedEnded(this, "this node is halting");
+            receiver.onFatal(reason);
+        }
+
         private void onQuorumView(QuorumView newView) {
-            if (!isOfSameEpoch(newView.getCommittedIndex())) {
+            var relation = hasReceivedImage ? TimelineRelation.DESCENDS : relationOf(newView);
+            if (!mayFollow(
+                    openedAt, relation, newView.getCommittedIndex(), newView.hasLeaderId())) {
+                return;
+            }
+            if (relation == TimelineRelation.BEHIND
+                    && openedAt.isPresent()
+                    && System.nanoTime() - openedAtNs >= BEHIND_TIMEOUT_NS) {
+                var cause = TimelineMessages.behind(openedAt.get());
+                refusal = address + ": " + cause;
+                onFeedEnded(this, cause);
                 return;
             }
             view = newView;

@@ -8,6 +8,8 @@ import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.internal.v1.ReadHistoricalImageRequest;
 import dev.weir.api.internal.v1.ReadHistoricalImageResponse;
 import dev.weir.broker.net.SenderVerifier;
+import dev.weir.common.TimelinePosition;
+import dev.weir.common.TimelineRelation;
 import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.codec.MetadataProtoConverter;
@@ -21,6 +23,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -40,6 +43,7 @@ public final class MetadataFeedGrpcHandler
 
     private final MetadataQuorum quorum;
     private final Executor historyExecutor;
+    private final ObserverTimelineTracker observers = new ObserverTimelineTracker();
     private final Set<MetadataFeedStream> feeds = ConcurrentHashMap.newKeySet();
     private final ScheduledThreadPoolExecutor feedExecutor;
     private final IdleAwarePeriodicTask leaderCheckTask;
@@ -101,10 +105,13 @@ public final class MetadataFeedGrpcHandler
                             .asRuntimeException());
             return;
         }
+        var position = TimelinePosition.parse(request.getPosition());
+        observers.onCall(request.getNodeId(), position, System.nanoTime());
         var onEnd = new Runnable[1];
         var feed =
                 new MetadataFeedStream(
                         quorum,
+                        position,
                         (ServerCallStreamObserver<FeedMetadataResponse>) responseObserver,
                         feedExecutor,
                         () -> onEnd[0].run());
@@ -112,6 +119,12 @@ public final class MetadataFeedGrpcHandler
         feeds.add(feed);
         leaderCheckTask.wake();
         feed.start(OptionalLong.of(request.getAfterOffset()));
+    }
+
+    /// Returns the observers that have recently called with metadata that this voter's does not
+    /// continue: `DIVERGED` or `OTHER_FORMATION` by node id. Thread-safe.
+    public SortedMap<Integer, TimelineRelation> mismatchedObservers() {
+        return observers.mismatches(quorum.image(), quorum.isActiveController(), System.nanoTime());
     }
 
     @Override

@@ -5,6 +5,7 @@ import dev.weir.api.internal.v1.FeedMetadataResponse;
 import dev.weir.api.internal.v1.ImagePart;
 import dev.weir.api.internal.v1.QuorumPeer;
 import dev.weir.api.internal.v1.QuorumView;
+import dev.weir.common.TimelinePosition;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumStatus;
@@ -19,6 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
@@ -38,6 +40,7 @@ final class MetadataFeedStream {
     static final long KEEPALIVE_INTERVAL_MS = 1_000;
 
     private final MetadataQuorum quorum;
+    private final Optional<TimelinePosition> observerPosition;
     private final ServerCallStreamObserver<FeedMetadataResponse> call;
     private final Executor executor;
     private final Runnable onEnd;
@@ -48,14 +51,17 @@ final class MetadataFeedStream {
     private long lastSentAtNs;
     private boolean isClosed;
 
+    /// @param observerPosition the position in the observer's request
     /// @param executor a single-threaded executor
     /// @param onEnd runs once, when the stream ends
     MetadataFeedStream(
             MetadataQuorum quorum,
+            Optional<TimelinePosition> observerPosition,
             ServerCallStreamObserver<FeedMetadataResponse> call,
             Executor executor,
             Runnable onEnd) {
         this.quorum = quorum;
+        this.observerPosition = observerPosition;
         this.call = call;
         this.executor = executor;
         this.onEnd = onEnd;
@@ -157,12 +163,15 @@ final class MetadataFeedStream {
         call.onNext(FeedMetadataResponse.newBuilder().setQuorum(view(quorum.status())).build());
     }
 
-    private static QuorumView view(QuorumStatus status) {
+    private QuorumView view(QuorumStatus status) {
         var view =
                 QuorumView.newBuilder()
                         .setTerm(status.term())
                         .setCommittedIndex(Math.max(0, status.commitIndex()));
         status.leaderId().ifPresent(view::setLeaderId);
+        var image = quorum.image();
+        image.position().ifPresent(position -> view.setPosition(position.toString()));
+        observerPosition.ifPresent(position -> view.setRelation(image.relationTo(position).name()));
         for (var voter : status.voters()) {
             view.addVoters(
                     QuorumPeer.newBuilder()

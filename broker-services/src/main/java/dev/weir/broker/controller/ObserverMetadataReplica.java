@@ -6,6 +6,7 @@ import dev.weir.api.internal.v1.QuorumView;
 import dev.weir.api.internal.v1.ReadHistoricalImageRequest;
 import dev.weir.api.internal.v1.ReadHistoricalImageResponse;
 import dev.weir.broker.metadata.MetadataReplica;
+import dev.weir.common.TimelinePosition;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.MetadataException;
 import dev.weir.metadata.codec.MetadataProtoConverter;
@@ -46,21 +47,25 @@ public final class ObserverMetadataReplica implements MetadataReplica, AutoClose
     private final ImagePublisher publisher = new ImagePublisher();
     private final MetadataFeedClient feed;
     private final Runnable onLeaderChange;
+    private final Supplier<Optional<TimelinePosition>> initialPosition;
     private volatile QuorumView view = QuorumView.getDefaultInstance();
     private volatile HaltCallback halt = (_, _) -> {};
 
+    /// @param initialPosition returns the position from which the first image must descend
     /// @param addresses returns the internal addresses to try besides those of the known voters
     /// @param channelFactory opens a new channel, which the feed shuts down
     /// @param onLeaderChange called on the feed thread when the quorum leader may have changed
     public ObserverMetadataReplica(
             UUID clusterId,
             int nodeId,
+            Supplier<Optional<TimelinePosition>> initialPosition,
             Supplier<List<Endpoint>> addresses,
             Function<Endpoint, ManagedChannel> channelFactory,
             Runnable onLeaderChange) {
         this.clusterId = clusterId;
         this.nodeId = nodeId;
         this.onLeaderChange = onLeaderChange;
+        this.initialPosition = initialPosition;
         this.feed =
                 new MetadataFeedClient(
                         clusterId, nodeId, addresses, channelFactory, new PublishingReceiver());
@@ -74,6 +79,11 @@ public final class ObserverMetadataReplica implements MetadataReplica, AutoClose
     /// Returns the address and reason of the latest refusal to send metadata to this node.
     Optional<String> refusal() {
         return feed.refusal();
+    }
+
+    /// Returns why this node refuses the metadata that it has found.
+    Optional<String> mismatch() {
+        return feed.mismatch();
     }
 
     /// Starts receiving metadata.
@@ -222,16 +232,13 @@ public final class ObserverMetadataReplica implements MetadataReplica, AutoClose
         }
 
         @Override
-        public void onUnsupportedFeatureLevel(String reason) {
-            halt.halt(reason, null);
+        public Optional<TimelinePosition> initialPosition() {
+            return initialPosition.get();
         }
 
         @Override
-        public void onQuorumRecovered() {
-            halt.halt(
-                    "the metadata quorum was recovered with 'weir recover-quorum', and this process"
-                            + " may have metadata that was lost: start this node again",
-                    null);
+        public void onFatal(String reason) {
+            halt.halt(reason, null);
         }
 
         @Override

@@ -91,6 +91,13 @@ public final class SwitchableMetadataSource implements MetadataSource, AutoClose
                 : Optional.empty();
     }
 
+    /// Returns why this node refuses the metadata that it has found (ADR 0045). Empty on a voter.
+    public Optional<String> timelineMismatch() {
+        return replica instanceof ObserverMetadataReplica observer
+                ? observer.mismatch()
+                : Optional.empty();
+    }
+
     private MetadataReplica replica() {
         return Objects.requireNonNull(replica, "the metadata source has no replica yet");
     }

@@ -148,6 +148,13 @@ public final class BrokerLifecycleManager implements AutoCloseable {
                 });
     }
 
+    /// Fails [#live], because the node must not open its replicas. Thread-safe.
+    ///
+    /// @param reason the cause and the remedy, in one line
+    public void refuseStart(String reason) {
+        live.completeExceptionally(new RegistrationException(reason));
+    }
+
     /// Starts a controlled shutdown, which moves leaderships to other nodes.
     ///
     /// @param timeoutMs how long to wait for the leaderships to move

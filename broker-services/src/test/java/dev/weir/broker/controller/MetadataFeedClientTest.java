@@ -7,12 +7,15 @@ import dev.weir.api.internal.v1.FeedMetadataRequest;
 import dev.weir.api.internal.v1.FeedMetadataResponse;
 import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.internal.v1.QuorumView;
+import dev.weir.common.TimelinePosition;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.RecoveredImage;
+import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.RecoveryEpoch;
 import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.MetadataBatch;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -26,6 +29,7 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
@@ -46,7 +50,7 @@ class MetadataFeedClientTest {
     private final AtomicInteger feeds = new AtomicInteger();
     private final AtomicInteger images = new AtomicInteger();
     private final CountDownLatch imageReceived = new CountDownLatch(1);
-    private final CountDownLatch recovered = new CountDownLatch(1);
+
     private final BlockingQueue<QuorumView> views = new LinkedBlockingQueue<>();
 
     /// The commit index that the voter reports in each feed. It sends an image in further feeds.
@@ -55,6 +59,10 @@ class MetadataFeedClientTest {
     private volatile ClusterImage ownImage = ClusterImage.EMPTY;
     private final BlockingQueue<String> halts = new LinkedBlockingQueue<>();
     private volatile ClusterImage sentImage = ClusterImage.EMPTY;
+
+    /// The view that the voter sends before its image. It sends no image if it is behind.
+    private volatile QuorumView sentView;
+
     private Server voter;
 
     @BeforeEach
@@ -115,7 +123,7 @@ class MetadataFeedClientTest {
         try (var client = client(this::open)) {
             client.start();
 
-            assertThat(recovered.await(60, TimeUnit.SECONDS)).isTrue();
+            assertThat(halts.poll(60, TimeUnit.SECONDS)).contains("quorum was recovered");
             assertThat(views).isEmpty();
         }
     }
@@ -133,6 +141,60 @@ class MetadataFeedClientTest {
             assertThat(halts.poll(60, TimeUnit.SECONDS))
                     .endsWith("install a version that supports level " + level);
         }
+    }
+
+    @Test
+    void haltsIfAVoterWithALowerOffsetIsOnAnotherBranch() throws Exception {
+        var snapshot = activate(ClusterImage.EMPTY, 1);
+        ownImage = activate(snapshot, 50);
+        sentView = viewOf(activate(snapshot, 3));
+        try (var client = client(this::open)) {
+            client.start();
+
+            assertThat(halts.poll(60, TimeUnit.SECONDS)).contains("rolled back");
+            assertThat(views).isEmpty();
+        }
+    }
+
+    @Test
+    void waitsForALaggingVoter() throws Exception {
+        var lagging = activate(ClusterImage.EMPTY, 1);
+        ownImage = activate(lagging, 50);
+        sentView = viewOf(lagging);
+        try (var client = client(this::open)) {
+            client.start();
+
+            assertThat(views.poll(60, TimeUnit.SECONDS)).isEqualTo(sentView);
+            assertThat(halts).isEmpty();
+        }
+    }
+
+    @Test
+    void haltsWithoutPublishingARolledBackImageThatHasGrownPastItsOwn() throws Exception {
+        var snapshot = activate(ClusterImage.EMPTY, 1);
+        ownImage = activate(snapshot, 50);
+        sentImage = activate(snapshot, 60);
+        sentView = QuorumView.newBuilder().setLeaderId(1).build();
+        try (var client = client(this::open)) {
+            client.start();
+
+            assertThat(halts.poll(60, TimeUnit.SECONDS)).contains("rolled back");
+            assertThat(images).hasValue(0);
+        }
+    }
+
+    /// Returns the image after a new controller has become active at `offset`.
+    private static ClusterImage activate(ClusterImage image, long offset) {
+        var batch = MetadataBatch.activation(offset, offset, Optional.of(UUID.randomUUID()));
+        return ((ApplyResult.Applied) image.apply(batch, offset, offset)).image();
+    }
+
+    private QuorumView viewOf(ClusterImage image) {
+        return QuorumView.newBuilder()
+                .setLeaderId(1)
+                .setPosition(image.position().orElseThrow().toString())
+                .setRelation(image.relationTo(ownImage.position().orElseThrow()).name())
+                .build();
     }
 
     private MetadataFeedClient client(Function<Endpoint, ManagedChannel> channels) {
@@ -156,6 +218,13 @@ class MetadataFeedClientTest {
             if (commitIndex != null) {
                 var view = QuorumView.newBuilder().setLeaderId(1).setCommittedIndex(commitIndex);
                 responseObserver.onNext(FeedMetadataResponse.newBuilder().setQuorum(view).build());
+                return;
+            }
+            if (sentView != null) {
+                responseObserver.onNext(
+                        FeedMetadataResponse.newBuilder().setQuorum(sentView).build());
+            }
+            if (sentImage.offset() < request.getAfterOffset()) {
                 return;
             }
             for (var part : MetadataFeedCodec.encodeImage(sentImage)) {
@@ -189,13 +258,13 @@ class MetadataFeedClientTest {
         }
 
         @Override
-        public void onUnsupportedFeatureLevel(String reason) {
-            halts.add(reason);
+        public Optional<TimelinePosition> initialPosition() {
+            return Optional.empty();
         }
 
         @Override
-        public void onQuorumRecovered() {
-            recovered.countDown();
+        public void onFatal(String reason) {
+            halts.add(reason);
         }
     }
 }

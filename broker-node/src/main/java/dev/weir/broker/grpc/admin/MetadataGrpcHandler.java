@@ -20,6 +20,7 @@ import dev.weir.api.v1.QuorumObserver;
 import dev.weir.api.v1.QuorumVoter;
 import dev.weir.api.v1.ReplicaUsage;
 import dev.weir.api.v1.ServerLimits;
+import dev.weir.api.v1.TimelineRelation;
 import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.api.v1.WatchMetadataResponse;
 import dev.weir.broker.catalog.MetadataReadService;
@@ -28,6 +29,7 @@ import dev.weir.broker.catalog.NodeInfoService;
 import dev.weir.broker.catalog.QuorumProgressService;
 import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.catalog.ServerIdentity;
+import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
@@ -36,6 +38,7 @@ import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.metadata.TopicMetadata;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.common.TimelinePosition;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -202,12 +205,35 @@ public final class MetadataGrpcHandler extends MetadataServiceGrpc.MetadataServi
                         .setMetadataOffset(view.offset())
                         .setFeatureLevel(view.featureLevel());
         metadata.controllerId().ifPresent(response::setControllerId);
+        view.position().ifPresent(position -> response.setTimelinePosition(position.toString()));
+        if (!request.getEarlierPosition().isEmpty()) {
+            response.setTimelineRelation(relation(view, request.getEarlierPosition()));
+        }
         view.brokers()
                 .values()
                 .forEach(each -> response.addBrokers(MetadataImageMessages.broker(each)));
         return request.getIncludeNodeInfo()
                 ? nodes.describe(caller).thenApply(infos -> withInfo(response, infos))
                 : CompletableFuture.completedStage(response.build());
+    }
+
+    private static TimelineRelation relation(MetadataView view, String earlier) {
+        var position =
+                TimelinePosition.parse(earlier)
+                        .orElseThrow(
+                                () ->
+                                        new ApiException(
+                                                ApiError.badField(
+                                                        "earlier_position",
+                                                        "must be the timeline_position of a"
+                                                                + " response")));
+        return switch (view.relationTo(position)) {
+            case DESCENDS -> TimelineRelation.TIMELINE_RELATION_DESCENDS;
+            case BEHIND -> TimelineRelation.TIMELINE_RELATION_BEHIND;
+            case DIVERGED -> TimelineRelation.TIMELINE_RELATION_DIVERGED;
+            case OTHER_FORMATION -> TimelineRelation.TIMELINE_RELATION_OTHER_FORMATION;
+            case UNKNOWN -> TimelineRelation.TIMELINE_RELATION_UNKNOWN;
+        };
     }
 
     private DescribeClusterResponse withInfo(

@@ -22,6 +22,8 @@ import java.util.stream.Collectors;
 /// @param groupConfigs the configuration overrides of consumer groups, by group
 /// @param security the ACLs and quotas; null if no run has read them
 /// @param heldOffsets null if the group offsets are those that the last run read
+/// @param position the timeline position of the source cluster, from which the metadata of a later
+///   run must descend; null if the cluster had none
 public record BackupManifest(
         String clusterId,
         int run,
@@ -29,7 +31,7 @@ public record BackupManifest(
         List<TopicBackup> topics,
         Map<String, Map<String, String>> groupConfigs,
         @Nullable SecurityBackup security,
-        @Nullable HeldOffsets heldOffsets) {
+        @Nullable HeldOffsets heldOffsets, @Nullable String position) {
     /// Creates a manifest without ACLs and quotas.
     public BackupManifest(
             String clusterId,
@@ -37,7 +39,7 @@ public record BackupManifest(
             long createdAtMs,
             List<TopicBackup> topics,
             Map<String, Map<String, String>> groupConfigs) {
-        this(clusterId, run, createdAtMs, topics, groupConfigs, null, null);
+        this(clusterId, run, createdAtMs, topics, groupConfigs, null, null, null);
     }
 
     public BackupManifest {
@@ -54,6 +56,12 @@ public record BackupManifest(
     /// Returns the state before the first run.
     public static BackupManifest empty(String clusterId) {
         return new BackupManifest(clusterId, 0, 0, List.of(), Map.of());
+    }
+
+    /// Returns this manifest with another position.
+    public BackupManifest withPosition(@Nullable String next) {
+        return new BackupManifest(
+                clusterId, run, createdAtMs, topics, groupConfigs, security, heldOffsets, next);
     }
 
     /// Returns the latest version of each topic, by topic ID.
@@ -92,7 +100,7 @@ public record BackupManifest(
     /// Returns a copy with other topics.
     public BackupManifest withTopics(List<TopicBackup> newTopics) {
         return new BackupManifest(
-                clusterId, run, createdAtMs, newTopics, groupConfigs, security, heldOffsets);
+                clusterId, run, createdAtMs, newTopics, groupConfigs, security, heldOffsets, position);
     }
 
     /// Returns a copy with another group configuration, and other ACLs and quotas.
@@ -100,6 +108,6 @@ public record BackupManifest(
             Map<String, Map<String, String>> newGroupConfigs,
             @Nullable SecurityBackup newSecurity) {
         return new BackupManifest(
-                clusterId, run, createdAtMs, topics, newGroupConfigs, newSecurity, heldOffsets);
+                clusterId, run, createdAtMs, topics, newGroupConfigs, newSecurity, heldOffsets, position);
     }
 }

@@ -18,6 +18,7 @@ public enum HealthCode {
     TOO_FEW_VOTERS,
     METADATA_STALE,
     METADATA_DIVERGED,
+    TIMELINE_MISMATCH,
 
     // Nodes and their addresses.
     NODE_DOWN,

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.metadata;
+
+import dev.weir.common.TimelinePosition;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.RecoveryEpoch;
+import dev.weir.replica.storage.DirectoryOrigin;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/// Decides whether a starting node may open its replicas under the cluster's metadata (ADR 0045).
+///
+/// Metadata that was rolled back assigns leader epochs again that the logs already contain, so
+/// replicas with different records could appear to match. A quorum recovery skips those epochs.
+/// Partitions of topics that the metadata lacks are no obstacle, because they become orphans.
+///
+/// @param origins the origins of the node's data directories at its start
+public record DirectoryOriginCheck(List<DirectoryOrigin> origins) {
+
+    public DirectoryOriginCheck {
+        origins = List.copyOf(origins);
+    }
+
+    /// Returns the latest position under which any directory was used.
+    public Optional<TimelinePosition> latestPosition() {
+        return origins.stream()
+                .map(DirectoryOrigin::position)
+                .max(Comparator.comparingLong(TimelinePosition::offset));
+    }
+
+    /// Returns why the node must not open its replicas, in one line.
+    ///
+    /// @param image at least as new as this process's registration, so that it cannot be lagging
+    public Optional<String> refusal(ClusterImage image) {
+        return origins.stream()
+                .filter(origin -> mayReuseEpochs(image, origin))
+                .findFirst()
+                .map(
+                        origin ->
+                                "cannot open the replicas in "
+                                        + origin.path()
+                                        + ": "
+                                        + TimelineMessages.rolledBack(origin.position()));
+    }
+
+    private static boolean mayReuseEpochs(ClusterImage image, DirectoryOrigin origin) {
+        return switch (image.relationTo(origin.position())) {
+            case DESCENDS, UNKNOWN -> false;
+            // Two formations share topics if a rollback went back to before the first timeline.
+            case BEHIND, DIVERGED, OTHER_FORMATION ->
+                    !RecoveryEpoch.isRecoveredSince(origin.position().offset(), image.offset())
+                            && origin.topicIds().stream()
+                                    .anyMatch(id -> image.topics().topic(id).isPresent());
+        };
+    }
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.controller;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.entry;
+
+import dev.weir.common.TimelineRelation;
+import dev.weir.metadata.controller.core.RecoveredImage;
+import dev.weir.metadata.image.ApplyResult;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.MetadataBatch;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+
+/// Tests which calls of observers a voter reports.
+class ObserverTimelineTrackerTest {
+
+    private static final long LATER_NS = ObserverTimelineTracker.MAX_LAG_NS;
+
+    private final ObserverTimelineTracker tracker = new ObserverTimelineTracker();
+    private final ClusterImage older = activate(ClusterImage.EMPTY, 1);
+    private final ClusterImage newer = activate(older, 50);
+
+    @Test
+    void reportsBeingBehindOnlyOnAControllerThatStaysBehind() {
+        tracker.onCall(2, newer.position(), 0);
+        assertThat(tracker.mismatches(older, true, 0)).isEmpty();
+        tracker.onCall(2, newer.position(), LATER_NS);
+
+        assertThat(tracker.mismatches(older, false, LATER_NS)).isEmpty();
+        assertThat(tracker.mismatches(newer, true, LATER_NS)).isEmpty();
+        assertThat(tracker.mismatches(older, true, LATER_NS))
+                .containsExactly(entry(2, TimelineRelation.DIVERGED));
+    }
+
+    @Test
+    void reportsARollbackForALimitedTimeAndNotAfterARecovery() {
+        var rolledBack = activate(older, 60);
+        tracker.onCall(2, newer.position(), 0);
+
+        assertThat(tracker.mismatches(rolledBack, false, 0)).containsOnlyKeys(2);
+        assertThat(tracker.mismatches(RecoveredImage.of(rolledBack, UUID.randomUUID()), true, 0))
+                .isEmpty();
+        assertThat(
+                        tracker.mismatches(
+                                rolledBack,
+                                true,
+                                TimeUnit.MINUTES.toNanos(
+                                        ObserverTimelineTracker.REMEMBERED_MINUTES)))
+                .isEmpty();
+    }
+
+    private static ClusterImage activate(ClusterImage image, long offset) {
+        var batch = MetadataBatch.activation(offset, offset, Optional.of(UUID.randomUUID()));
+        return ((ApplyResult.Applied) image.apply(batch, offset, offset)).image();
+    }
+}
