@@ -478,14 +478,22 @@ public final class ServiceWiring implements AutoCloseable {
         var calls = calls("admin");
         services.add(
                 new AdminGrpcHandler(
-calls, metadataReads, adminServices, deletions, electionPreviews, salvage, quarantine)
+                                calls,
+                                metadataReads,
+                                adminServices,
+                                deletions,
+                                electionPreviews,
+                                salvage,
+                                quarantine)
                         .bindService());
         services.add(SecurityGrpcHandler.bind(adminServices, calls));
         internalServices.addAll(
                 new InternalAdminGrpcHandler(
                                 status,
                                 reassignments,
-electionPreviews, storage, quarantine,
+                                electionPreviews,
+                                storage,
+                                quarantine,
                                 salvage,
                                 calls("status"),
                                 calls)

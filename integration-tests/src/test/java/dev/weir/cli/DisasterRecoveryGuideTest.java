@@ -117,7 +117,8 @@ class DisasterRecoveryGuideTest {
         CliRunResult.await(
                 () -> operator.run("cluster health"), out -> out.contains("ORPHANED_PARTITIONS"));
         operator.run("quarantine discard --all --node 4 --yes").succeeded();
-        operator.run("cluster elect-leaders --topic orders --partition 0 --unclean --yes").succeeded();
+        operator.run("cluster elect-leaders --topic orders --partition 0 --unclean --yes")
+                .succeeded();
         operator.addBrokers(1, 5);
         operator.run("cluster decommission 2").succeeded();
         operator.run("cluster decommission 3").succeeded();

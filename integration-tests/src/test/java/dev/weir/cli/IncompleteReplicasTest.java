@@ -197,7 +197,8 @@ class IncompleteReplicasTest {
                                                 it ->
                                                         values.add(
                                                                 new String(
-                                                                        it.record().valueBytes(), ISO_8859_1)));
+                                                                        it.record().valueBytes(),
+                                                                        ISO_8859_1)));
                                 return values.contains(acknowledged.getLast());
                             });
         }

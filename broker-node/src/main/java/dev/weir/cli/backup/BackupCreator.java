@@ -158,7 +158,9 @@ public final class BackupCreator {
                             .formatted(directory.root(), resumed.clusterId(), clusterId));
         }
         var source = new BackupSourceCheck(admin, retrier, directory.root());
-        position = source.requireDescent(resumed.position() == null ? previous.position() : resumed.position());
+        position =
+                source.requireDescent(
+                        resumed.position() == null ? previous.position() : resumed.position());
         requireDiscardable(previous, options);
         var security = readSecurity(options.skipsSecurity());
         // A topic that is created while the offsets are read may already have their output.
@@ -172,8 +174,8 @@ public final class BackupCreator {
         position = source.requireDescent(position);
         directory.begin(previous, resumed.withPosition(position));
         copy(unfinished);
- // A cluster that was formed again during a long run would report every topic as deleted.
- position = source.requireDescent(position);
+        // A cluster that was formed again during a long run would report every topic as deleted.
+        position = source.requireDescent(position);
 
         var selection = selectOffsets(previous, options, groups.result(listedBefore, listed));
         for (var topic : progress()) {
@@ -191,7 +193,8 @@ public final class BackupCreator {
                         selection.topics(),
                         groupConfigs,
                         security == null ? previous.security() : security,
-                        selection.held(), position);
+                        selection.held(),
+                        position);
         var uncommitted = new ArrayList<>(diverged(unfinished));
         unfinished.currentTopics().stream()
                 .filter(each -> options.filter().test(each.name()) && isDeleted(each))
@@ -509,7 +512,8 @@ public final class BackupCreator {
                 .forEach(topics::add);
         directory.saveCheckpoint(
                 new BackupManifest(
-resumed.clusterId(), resumed.run(), startedAtMs, topics, Map.of()).withPosition(position));
+                                resumed.clusterId(), resumed.run(), startedAtMs, topics, Map.of())
+                        .withPosition(position));
         long nowNs = System.nanoTime();
         nextCheckpointNs =
                 nowNs

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.recovery;
 
-import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.PartitionLog;
@@ -10,6 +9,7 @@ import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.quarantine.QuarantineEntry;
 import dev.weir.log.quarantine.QuarantineEntry.Reason;
 import dev.weir.log.salvage.LogRebuilder;
+import dev.weir.replica.core.ReplicaMessage;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,7 +46,8 @@ public final class RecordDisposer {
         return log.truncateTo(offset);
     }
 
-    /// Empties a follower's log and restarts it at the leader's log start offset; see [PartitionLog#resetTo].
+    /// Empties a follower's log and restarts it at the leader's log start offset; see
+    /// [PartitionLog#resetTo].
     public static void reset(
             PartitionLog log,
             ReplicaMessage.Reset reset,
@@ -55,7 +56,10 @@ public final class RecordDisposer {
             int uncleanEpoch,
             long nowMs) {
         if (hasRecordsFrom(log, log.logStartOffset())) {
-            var evidence = reset.isRecopy() ? Optional.<DeletionEvidence>of(new DeletionEvidence.PrefixOfLeader()) : DeletionEvidence.forReplacedLog(log.reconciledEpoch(), uncleanEpoch);
+            var evidence =
+                    reset.isRecopy()
+                            ? Optional.<DeletionEvidence>of(new DeletionEvidence.PrefixOfLeader())
+                            : DeletionEvidence.forReplacedLog(log.reconciledEpoch(), uncleanEpoch);
             quarantineUnless(evidence, log, log.logStartOffset(), nowMs);
         }
         log.resetTo(reset.logStart(), history, states, reset.purgeOffset());

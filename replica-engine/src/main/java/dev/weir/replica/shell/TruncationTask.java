@@ -86,7 +86,7 @@ final class TruncationTask {
                 () -> {
                     var history = LeaderEpochHistory.decode(reset.epochHistory().duplicate());
                     var states = producers(reset).orElseThrow();
-RecordDisposer.reset(log, reset, history, states, uncleanEpoch, nowMs);
+                    RecordDisposer.reset(log, reset, history, states, uncleanEpoch, nowMs);
                     return new ReplicaEvent.ResetDone(reset.logStart());
                 });
     }

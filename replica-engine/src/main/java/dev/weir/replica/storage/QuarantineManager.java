@@ -8,8 +8,8 @@ import dev.weir.log.PartitionLog;
 import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.recovery.QuarantinePolicy;
-import dev.weir.replica.recovery.SoleReplicaLossPolicy;
 import dev.weir.replica.recovery.RecordDisposer;
+import dev.weir.replica.recovery.SoleReplicaLossPolicy;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 

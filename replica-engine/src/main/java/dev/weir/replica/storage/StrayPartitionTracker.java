@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
-import java.util.OptionalInt;
 import dev.weir.common.TimelineHistory;
 import dev.weir.common.TimelineRelation;
 import dev.weir.common.TopicIdPartition;
@@ -17,6 +16,7 @@ import org.slf4j.LoggerFactory;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.recovery;
 
-import dev.weir.replica.core.ReplicationSessionId;
-import dev.weir.replica.core.ReplicaMessage;
-import java.util.UUID;
-import java.nio.ByteBuffer;
 import static dev.weir.log.LogFixture.PARTITION;
 import static dev.weir.log.LogFixture.batch;
 
@@ -23,6 +19,8 @@ import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedCrash;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.record.RecordBatches;
+import dev.weir.replica.core.ReplicaMessage;
+import dev.weir.replica.core.ReplicationSessionId;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,12 +28,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.UUID;
 import java.util.stream.LongStream;
 
 /// Tests when records are deleted and when they are quarantined. The log has the offsets 0 to 9 in
@@ -92,8 +92,10 @@ class RecordDisposerTest {
         var states = new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, 50);
 
         var none = ByteBuffer.allocate(0);
- var reset = new ReplicaMessage.Reset(new ReplicationSessionId(new UUID(1, 1), 1), 9, 50, none, none);
- RecordDisposer.reset(log, reset, LeaderEpochHistory.empty(), states, uncleanEpoch, 1);
+        var reset =
+                new ReplicaMessage.Reset(
+                        new ReplicationSessionId(new UUID(1, 1), 1), 9, 50, none, none);
+        RecordDisposer.reset(log, reset, LeaderEpochHistory.empty(), states, uncleanEpoch, 1);
 
         assertThat(log.logStartOffset()).isEqualTo(50);
         assertThat(quarantined(directory)).isEqualTo(from(firstQuarantined));

@@ -54,7 +54,6 @@ import dev.weir.broker.admin.ConfigAdminService.Scope;
 import dev.weir.broker.admin.DeleteRecordsOutcome;
 import dev.weir.broker.admin.DeleteRecordsService;
 import dev.weir.broker.admin.ElectionPreviewService;
-import dev.weir.broker.admin.NodeStorageService;
 import dev.weir.broker.admin.QuarantineService;
 import dev.weir.broker.admin.RetentionChangeGuard;
 import dev.weir.broker.admin.SalvageService;

@@ -31,7 +31,8 @@ public record BackupManifest(
         List<TopicBackup> topics,
         Map<String, Map<String, String>> groupConfigs,
         @Nullable SecurityBackup security,
-        @Nullable HeldOffsets heldOffsets, @Nullable String position) {
+        @Nullable HeldOffsets heldOffsets,
+        @Nullable String position) {
     /// Creates a manifest without ACLs and quotas.
     public BackupManifest(
             String clusterId,
@@ -100,7 +101,14 @@ public record BackupManifest(
     /// Returns a copy with other topics.
     public BackupManifest withTopics(List<TopicBackup> newTopics) {
         return new BackupManifest(
-                clusterId, run, createdAtMs, newTopics, groupConfigs, security, heldOffsets, position);
+                clusterId,
+                run,
+                createdAtMs,
+                newTopics,
+                groupConfigs,
+                security,
+                heldOffsets,
+                position);
     }
 
     /// Returns a copy with another group configuration, and other ACLs and quotas.
@@ -108,6 +116,13 @@ public record BackupManifest(
             Map<String, Map<String, String>> newGroupConfigs,
             @Nullable SecurityBackup newSecurity) {
         return new BackupManifest(
-                clusterId, run, createdAtMs, topics, newGroupConfigs, newSecurity, heldOffsets, position);
+                clusterId,
+                run,
+                createdAtMs,
+                topics,
+                newGroupConfigs,
+                newSecurity,
+                heldOffsets,
+                position);
     }
 }

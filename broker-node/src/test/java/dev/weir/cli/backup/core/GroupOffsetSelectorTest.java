@@ -50,7 +50,14 @@ class GroupOffsetSelectorTest {
                         run);
         manifest =
                 new BackupManifest(
-                        "cluster", run, run, selection.topics(), Map.of(), null, selection.held(), null);
+                        "cluster",
+                        run,
+                        run,
+                        selection.topics(),
+                        Map.of(),
+                        null,
+                        selection.held(),
+                        null);
         return manifest.topics().getFirst().groups().get("job").get(0).offset();
     }
 
