@@ -20,7 +20,8 @@ import java.util.function.Consumer;
 /// A frame is written only after the previous one is durable. Acknowledged records may therefore be
 /// lost if an invalid frame is followed by a valid one, or the checkpoint file covers it. Otherwise
 /// it is a *torn tail*: an interrupted write or a corrupt last frame, which only a comparison with
-/// another replica can tell apart. [TornJournalMarker] records it.
+/// another replica can tell apart. [TornJournalMarker] records it, and also frames for a last
+/// segment that no longer exists.
 ///
 /// No position of a segment is ever given other bytes (ADR 0003), so a replay can be repeated.
 public final class JournalReplay {
@@ -68,7 +69,7 @@ public final class JournalReplay {
         try (var segments = new SegmentRestorer(disk, directory, logs, onLoss)) {
             var replay = new JournalReplay(id, segments, onLoss);
             replay.replay(disk, directory);
-            if (replay.hasDamagedFrame) {
+            if (replay.hasDamagedFrame || segments.isLastSegmentMissing()) {
                 TornJournalMarker.create(disk, directory);
             }
         }

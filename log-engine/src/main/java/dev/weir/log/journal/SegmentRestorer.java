@@ -50,6 +50,8 @@ public final class SegmentRestorer implements AutoCloseable {
     /// it was being deleted.
     private final Map<JournalFrame.SegmentKey, Long> withoutSidecar = new HashMap<>();
 
+    private boolean isLastSegmentMissing;
+
     SegmentRestorer(Disk disk, Path directory, Logs logs, Consumer<String> onLoss) {
         this.disk = disk;
         this.logs = logs;
@@ -101,6 +103,7 @@ public final class SegmentRestorer implements AutoCloseable {
             CompactionCheckpoint.recover(partition);
         }
         if (!disk.exists(log)) {
+            isLastSegmentMissing |= isAboveAllSegments(first, partition);
             return Optional.empty();
         }
         var sidecarPath = partition.sidecar(segment.baseOffset());
@@ -114,6 +117,19 @@ public final class SegmentRestorer implements AutoCloseable {
         return sidecar.filter(content -> content.identity().nonce() == segment.nonce())
                 .filter(content -> content.end() == null)
                 .map(_ -> disk.open(log));
+    }
+
+    private static boolean isAboveAllSegments(JournalFrame.Entry entry, PartitionFiles partition) {
+        return !partition.exists()
+                || (entry.endOffset() > partition.readLogStart().orElse(0)
+                        && partition.segmentBaseOffsets().stream()
+                                .allMatch(base -> base < entry.segment().baseOffset()));
+    }
+
+    /// Returns whether entries were skipped because the last segment of their log does not exist. A
+    /// truncation or a deletion may have removed it, but it may also be lost.
+    boolean isLastSegmentMissing() {
+        return isLastSegmentMissing;
     }
 
     /// Returns whether the file of this name is the log's last flushed segment, whose sidecar was

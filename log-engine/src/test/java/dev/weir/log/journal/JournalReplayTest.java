@@ -119,6 +119,17 @@ class JournalReplayTest {
     }
 
     @Test
+    void missingLastSegmentWithJournaledBatchesIsATornTail() {
+        log.writeSealed(0, batches(0));
+        journal(log.writeActive(1, batches(1)), BATCH_BYTES, 2);
+        log.disk.delete(log.files.log(1));
+
+        replay();
+
+        assertThat(TornJournalMarker.exists(log.disk, DIRECTORY)).isTrue();
+    }
+
+    @Test
     void intactJournalHasNoTornTail() {
         writeJournaledSegment();
 
