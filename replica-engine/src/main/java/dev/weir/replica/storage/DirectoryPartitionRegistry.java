@@ -534,7 +534,9 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     void markLost(TopicIdPartition id) {
         if (open.get(id) instanceof OfflinePartition offline) {
             corrupt.put(id, RecoveryMode.KEEP_ALL);
-            publish(id, new OfflinePartition(id, offline.assignment(), offline.reason(), true));
+            publish(
+                    id,
+                    new OfflinePartition(id, offline.assignment(), offline.reason(), Fault.LOST));
         }
     }
 
