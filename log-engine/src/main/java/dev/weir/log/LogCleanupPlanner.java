@@ -103,6 +103,15 @@ final class LogCleanupPlanner {
         return canRemoveFirstSegment();
     }
 
+    /// Returns whether the first segment is below the log start offset, but still needs a flush.
+    boolean isRemovalAwaitingFlush() {
+        var all = log.segments().all();
+        return !all.isEmpty()
+                && all.getFirst().sizeBytes() > 0
+                && all.getFirst().endOffset() <= start.offset()
+                && all.getFirst().isDirty();
+    }
+
     /// A segment that still needs a flush stays until that flush has completed.
     private boolean canRemoveFirstSegment() {
         if (!lifecycle.isWritable()

@@ -427,6 +427,12 @@ public final class PartitionLog implements AutoCloseable {
         return cleaner.removeExpiredSegments();
     }
 
+    /// Returns whether [#deleteExpiredSegments] needs a flush first. No append causes one for a
+    /// segment that a restart or a full disk has sealed, so the caller must.
+    public boolean isDeletionAwaitingFlush() {
+        return cleaner.isRemovalAwaitingFlush();
+    }
+
     /// Seals the active segment if its first append is older than `max.compaction.lag.ms`, so that
     /// it can be compacted although no append rolls it. The next append starts a new segment.
     ///

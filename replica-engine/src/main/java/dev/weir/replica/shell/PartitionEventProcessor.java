@@ -425,6 +425,9 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 allInSync)) {
             pushStreams.forcePushAll();
         }
+        if (log.isDeletionAwaitingFlush()) {
+            flusher.markNeeded();
+        }
         resumeCleanup();
     }
 
