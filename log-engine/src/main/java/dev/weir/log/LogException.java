@@ -72,6 +72,17 @@ public abstract sealed class LogException extends RuntimeException {
                     null);
         }
 
+        /// Reports that a new segment would use the inodes that are reserved for metadata.
+        public static DiskFullException outOfInodes(
+                Path path, long freeInodes, long reservedInodes) {
+            return new DiskFullException(
+                    path,
+                    0,
+                    "the disk is nearly out of inodes: %d must stay free, and %d are free"
+                            .formatted(reservedInodes, freeInodes),
+                    null);
+        }
+
         /// Reports that the remaining space is kept for owners that hold less of the disk.
         public static DiskFullException aboveShare(Path path, long requestedBytes) {
             return new DiskFullException(

@@ -28,6 +28,7 @@ class ArchitectureTest {
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
                         "dev.weir.common",
+                        "dev.weir.diskspace",
                         "dev.weir.log..",
                         "dev.weir.record..",
                         "java..",
@@ -75,6 +76,7 @@ class ArchitectureTest {
     void diskPackageHasNoUpwardDependencies() {
         assertOnlyDependsOn(
                 "dev.weir.log.disk",
+                "dev.weir.diskspace",
                 "java..",
                 "org.jspecify.annotations",
                 "com.google.errorprone.annotations.concurrent");

@@ -31,6 +31,7 @@ class ArchitectureTest {
                         "dev.weir.replica..",
                         "dev.weir.mailbox",
                         "dev.weir.common",
+                        "dev.weir.diskspace",
                         "dev.weir.log..",
                         "dev.weir.record..",
                         "java..",

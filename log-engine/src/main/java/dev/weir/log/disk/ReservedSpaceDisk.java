@@ -75,7 +75,7 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
     public void runWithReservedSpace(Runnable task) {
         isReserveUsable = true;
         try {
-            task.run();
+            disk.runWithReservedSpace(task);
         } finally {
             isReserveUsable = false;
         }
@@ -100,32 +100,31 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
         grownBytes.addAndGet(growthBytes);
     }
 
-    private final class GuardedFile implements DiskFile {
+    /// Ends the allowance after the disk was full although it should not have been, so that records
+    /// do not take the space that is freed for other files.
+    private synchronized void onDiskFull() {
+        allowanceBytes = 0;
+    }
 
-        private final DiskFile file;
+    private final class GuardedFile extends ForwardingDiskFile {
 
         /// A lower bound on the file size, which avoids querying it for each write.
         private volatile long minSizeBytes;
 
         private GuardedFile(DiskFile file) {
-            this.file = file;
+            super(file);
             this.minSizeBytes = file.sizeBytes();
-        }
-
-        @Override
-        public Path path() {
-            return file.path();
-        }
-
-        @Override
-        public long sizeBytes() {
-            return file.sizeBytes();
         }
 
         @Override
         public void allocate(long fromBytes, long toBytes) {
             checkGrowth(path(), toBytes - fromBytes);
-            file.allocate(fromBytes, toBytes);
+            try {
+                file.allocate(fromBytes, toBytes);
+            } catch (LogException.DiskFullException e) {
+                onDiskFull();
+                throw e;
+            }
             minSizeBytes = toBytes;
         }
 
@@ -139,36 +138,21 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
             if (growthBytes > 0) {
                 checkGrowth(path(), growthBytes);
             }
-            file.write(position, sources);
+            try {
+                file.write(position, sources);
+            } catch (LogException.DiskFullException e) {
+                onDiskFull();
+                throw e;
+            }
             if (growthBytes > 0) {
                 minSizeBytes = endBytes;
             }
         }
 
         @Override
-        public int read(long position, ByteBuffer destination) {
-            return file.read(position, destination);
-        }
-
-        @Override
-        public void flush() {
-            file.flush();
-        }
-
-        @Override
         public void trimTo(long sizeBytes) {
             file.trimTo(sizeBytes);
             minSizeBytes = Math.min(minSizeBytes, sizeBytes);
-        }
-
-        @Override
-        public MappedBytes map(long bytes) {
-            return file.map(bytes);
-        }
-
-        @Override
-        public void close() {
-            file.close();
         }
     }
 }

@@ -3,6 +3,7 @@ package dev.weir.replica.storage;
 
 import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.diskspace.Ballast;
 import dev.weir.log.FlushTicket;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
@@ -12,6 +13,7 @@ import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
 import dev.weir.log.checkpoint.ShutdownStateMarker;
+import dev.weir.log.disk.BallastDisk;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.disk.ReservedSpaceDisk;
@@ -82,12 +84,14 @@ public final class DataDirectory implements AutoCloseable {
 
     private static final long STRAY_CHECK_MS = TimeUnit.MINUTES.toMillis(10);
 
-    /// Entries that do not prevent formatting: those that file systems create in their root, and
-    /// leftovers of an interrupted format.
+    /// Entries that do not prevent formatting: those that file systems create in their root, the
+    /// ballast, and leftovers of an interrupted format.
     private static final Set<String> IGNORED_ENTRIES =
             Set.of(
                     "lost+found",
                     RealDisk.LOCK_FILE,
+                    Ballast.FILE,
+                    Ballast.DIRECTORY,
                     LogDirectoryIdentity.FILE + CheckpointFile.TMP_SUFFIX);
 
     private static final String CLOCK_CHECKPOINT_FILE = "known-time";
@@ -243,20 +247,24 @@ public final class DataDirectory implements AutoCloseable {
             UUID incarnation,
             DirectoryDependencies ports) {
 
-        /// The free space that record data must leave for the cluster metadata. The metadata log
-        /// halts the node at a lower threshold, and without it no topic could be deleted to free
-        /// space.
+        /// The free space that record data must leave for the cluster metadata, without which no
+        /// topic could be deleted to free space.
         private static final long RESERVED_BYTES = 64L << 20;
 
-        static Environment ofThisMachine(DirectoryDependencies ports, UUID incarnation) {
+        private static final List<String> RECORD_FILES =
+                List.of(
+                        SegmentFileNames.LOG,
+                        SegmentFileNames.PREALLOCATED,
+                        SegmentFileNames.CLEANED,
+                        JournalFile.NAME);
+
+        static Environment ofThisMachine(Path path, DirectoryDependencies ports, UUID incarnation) {
             return new Environment(
                     new ReservedSpaceDisk(
-                            new RealDisk(),
+                            new BallastDisk(
+                                    new RealDisk(), path, RECORD_FILES, SegmentFileNames.SIDECAR),
                             RESERVED_BYTES,
-                            SegmentFileNames.LOG,
-                            SegmentFileNames.PREALLOCATED,
-                            SegmentFileNames.CLEANED,
-                            JournalFile.NAME),
+                            RECORD_FILES.toArray(String[]::new)),
                     BootId.ofThisMachine(),
                     Clocks.SYSTEM,
                     incarnation,
@@ -336,7 +344,7 @@ public final class DataDirectory implements AutoCloseable {
     /// @throws LogException.DirectoryLockedException if another process has locked it
     public static DataDirectory open(
             DataDirectoryConfig config, DirectoryDependencies ports, UUID incarnation) {
-        return open(config, Environment.ofThisMachine(ports, incarnation));
+        return open(config, Environment.ofThisMachine(config.path(), ports, incarnation));
     }
 
     public static DataDirectory open(DataDirectoryConfig config, Environment environment) {

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.disk;
+
+import dev.weir.diskspace.Ballast;
+import dev.weir.diskspace.DiskSpace;
+import dev.weir.log.LogException;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+
+/// A [Disk] decorator for one data directory on a real file system. It lets the directory write its
+/// state files after another program has filled the disk, by releasing a [Ballast]. Without those
+/// files, the node could neither start nor delete records (ADR 0047).
+///
+/// Records never use the ballast. While the disk is short of bytes or inodes, no directory or
+/// segment is created either, because it would take what was released for other files.
+///
+/// Thread-safe.
+public final class BallastDisk extends ForwardingDisk {
+
+    private static final long BALLAST_BYTES = 2L << 20;
+    private static final int BALLAST_INODES = 16;
+
+    /// The free space that a new segment needs. It exceeds what a ballast releases for one write.
+    private static final long MIN_FREE_BYTES = 8L << 20;
+
+    private final Path directory;
+    private final Ballast ballast;
+    private final List<String> recordSuffixes;
+    private final String sidecarSuffix;
+    private volatile boolean isReserveUsable;
+
+    /// @param directory the data directory, in which [#lock] creates the ballast
+    /// @param recordSuffixes the name suffixes of the files that hold records
+    /// @param sidecarSuffix the name suffix of the state file that is created with each segment
+    public BallastDisk(
+            Disk disk, Path directory, List<String> recordSuffixes, String sidecarSuffix) {
+        super(disk);
+        this.directory = directory;
+        this.ballast = new Ballast(directory);
+        this.recordSuffixes = List.copyOf(recordSuffixes);
+        this.sidecarSuffix = sidecarSuffix;
+    }
+
+    @Override
+    public Lock lock(Path path) {
+        var lock = ballast.call(() -> disk.lock(path));
+        refill();
+        return lock;
+    }
+
+    @Override
+    public DiskFile create(Path file) {
+        if (holdsRecords(file) || file.toString().endsWith(sidecarSuffix)) {
+            requireSpaceForRecords(file);
+        }
+        if (holdsRecords(file) && !isReserveUsable) {
+            return disk.create(file);
+        }
+        // A directory that is in use replaces a state file every second.
+        refill();
+        return decorate(ballast.call(() -> disk.create(file)));
+    }
+
+    @Override
+    public DiskFile open(Path file) {
+        return decorate(disk.open(file));
+    }
+
+    @Override
+    public void createDirectories(Path path) {
+        if (!disk.isDirectory(path)) {
+            requireSpaceForRecords(path);
+        }
+        ballast.run(() -> disk.createDirectories(path));
+    }
+
+    /// The new name may need another block of the directory.
+    @Override
+    public void rename(Path from, Path to) {
+        ballast.run(() -> disk.rename(from, to));
+    }
+
+    @Override
+    public void runWithReservedSpace(Runnable task) {
+        isReserveUsable = true;
+        try {
+            disk.runWithReservedSpace(task);
+        } finally {
+            isReserveUsable = false;
+        }
+    }
+
+    private void refill() {
+        ballast.refill(BALLAST_BYTES, BALLAST_INODES);
+    }
+
+    private boolean holdsRecords(Path file) {
+        return recordSuffixes.stream().anyMatch(file.toString()::endsWith);
+    }
+
+    private void requireSpaceForRecords(Path path) {
+        if (isReserveUsable) {
+            return;
+        }
+        var space = DiskSpace.of(directory);
+        if (space.lacksInodes(DiskSpace.RESERVED_INODES)) {
+            throw LogException.DiskFullException.outOfInodes(
+                    path, space.freeInodes(), DiskSpace.RESERVED_INODES);
+        }
+        if (space.lacksBytes(MIN_FREE_BYTES)) {
+            throw new LogException.DiskFullException(path, 0, null);
+        }
+    }
+
+    private DiskFile decorate(DiskFile file) {
+        return holdsRecords(file.path()) && !isReserveUsable ? file : new RetryingFile(file);
+    }
+
+    private final class RetryingFile extends ForwardingDiskFile {
+
+        RetryingFile(DiskFile file) {
+            super(file);
+        }
+
+        @Override
+        public void allocate(long fromBytes, long toBytes) {
+            file.allocate(fromBytes, toBytes);
+        }
+
+        @Override
+        public void write(long position, ByteBuffer... sources) {
+            int[] starts = Arrays.stream(sources).mapToInt(ByteBuffer::position).toArray();
+            ballast.run(
+                    () -> {
+                        for (int i = 0; i < sources.length; i++) {
+                            sources[i].position(starts[i]);
+                        }
+                        file.write(position, sources);
+                    });
+        }
+    }
+}
