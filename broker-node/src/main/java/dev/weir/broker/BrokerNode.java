@@ -458,6 +458,7 @@ public final class BrokerNode implements AutoCloseable {
         problems.addSource(metadata::timelineMismatch);
         problems.addSource(metadata::loopbackVoter);
         problems.addSource(metadata::duplicate);
+        problems.addSource(metadata::suspension);
         problems.addSource(metadata::tlsProblem);
         state.setStartupBlockerSource(metadata::startBlocker);
         return metadata;

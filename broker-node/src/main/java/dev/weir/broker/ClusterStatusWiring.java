@@ -12,6 +12,7 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.ClusterStatusCollector;
 import dev.weir.broker.status.ClusterStatusService;
 import dev.weir.broker.status.DiskShareMonitor;
+import dev.weir.broker.status.DiskShortageMonitor;
 import dev.weir.broker.status.DiskSpaceReader;
 import dev.weir.broker.status.LocalNodeReporter;
 import dev.weir.broker.status.NodeSymptomSampler;
@@ -20,6 +21,7 @@ import dev.weir.broker.status.PeerReachabilityMonitor;
 import dev.weir.broker.status.ResourceOwnerMonitor;
 import dev.weir.broker.status.TrafficSampler;
 import dev.weir.broker.status.wire.NodeStatusCodec;
+import dev.weir.diskspace.DiskSpace;
 import dev.weir.mailbox.StreamTimer;
 
 import java.lang.management.ManagementFactory;
@@ -48,6 +50,13 @@ record ClusterStatusWiring(
         var owners = new ResourceOwnerMonitor(dependencies.resourceUsage());
         owners.start(timers);
         dependencies.problems().addSource(owners::problem);
+        var shortages =
+                new DiskShortageMonitor(
+                        directories(dependencies.config()),
+                        dependencies.config().metadataDir(),
+                        DiskSpace::of);
+        shortages.start(timers);
+        dependencies.problems().addSource(shortages::problem);
         if (dependencies.config().find(BrokerConfigKey.TLS_DIR) != null) {
             // Without TLS there are no users to protect from each other.
             limitDiskShares(dependencies, timers);

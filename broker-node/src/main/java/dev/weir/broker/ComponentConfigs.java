@@ -55,7 +55,7 @@ final class ComponentConfigs {
 
     private static final int MAX_GROUP_MEMBERS = 5_000;
 
-    private static final long MIN_METADATA_DISK_FREE_BYTES = 16L << 20;
+    private static final long METADATA_BALLAST_BYTES = 16L << 20;
 
     private ComponentConfigs() {}
 
@@ -147,7 +147,7 @@ final class ComponentConfigs {
                 new QuorumConfig.HistoryConfig(
                         config.get(BrokerConfigKey.METADATA_HISTORY_MS),
                         config.get(BrokerConfigKey.METADATA_HISTORY_BYTES)),
-                MIN_METADATA_DISK_FREE_BYTES,
+                METADATA_BALLAST_BYTES,
                 new ControllerSettings(
                         config.get(BrokerConfigKey.BROKER_SESSION_TIMEOUT_MS),
                         controller.tickMs(),

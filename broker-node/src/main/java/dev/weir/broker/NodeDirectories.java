@@ -6,6 +6,7 @@ import dev.weir.broker.config.ConfigException;
 import dev.weir.broker.config.VoterConfig;
 import dev.weir.broker.controller.KnownNodeAddresses;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.diskspace.Ballast;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.metadata.QuorumException;
@@ -23,6 +24,11 @@ import java.util.stream.Stream;
 /// Formats and inspects a node's data and metadata directories, without opening them. The methods
 /// block.
 public record NodeDirectories(BrokerConfig config) {
+
+    private static final long START_BYTES = 128 << 10;
+    private static final int START_INODES = 2;
+    private static final long SPACE_CHECK_MS = 1_000;
+
     /// Returns whether both the data directory and the metadata directory are formatted.
     public boolean isFormatted() {
         return DataDirectory.identityOf(config.dataDir()).isPresent()
@@ -91,6 +97,20 @@ public record NodeDirectories(BrokerConfig config) {
                     "%s already belongs to node %d of cluster %s, but this is node %d of cluster %s: correct the id, or use an empty directory"
                             .formatted(
                                     path, foundNodeId, foundClusterId, config.nodeId(), clusterId));
+        }
+    }
+
+    /// Waits until the data directory can write the state files that a start needs, if necessary by
+    /// releasing its ballast.
+    ///
+    /// @param onWaiting runs once if the disk is full and no ballast remains
+    public void awaitSpace(Runnable onWaiting) throws InterruptedException {
+        var ballast = new Ballast(config.dataDir());
+        for (int attempt = 0; !ballast.makeRoom(START_BYTES, START_INODES); attempt++) {
+            if (attempt == 0) {
+                onWaiting.run();
+            }
+            Thread.sleep(SPACE_CHECK_MS);
         }
     }
 

@@ -134,8 +134,12 @@ final class NodeMetadataAccess implements AutoCloseable {
             // Such a node probes only while it waits, so that TLS costs it nothing otherwise.
             tlsMonitor.refresh(TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
         }
-        return roles.formation().blocker().orElseGet(this::describeQuorum)
+        return roleBlocker().orElseGet(this::describeQuorum)
                 + tlsMonitor.failure().map(failure -> "; " + failure).orElse("");
+    }
+
+    private Optional<String> roleBlocker() {
+        return roles.formation().blocker().or(() -> suspension().map(NodeProblem::message));
     }
 
     private boolean hasTls() {
@@ -232,6 +236,11 @@ final class NodeMetadataAccess implements AutoCloseable {
         return roles.member().flatMap(VoterMetadataAccess::duplicate);
     }
 
+    /// See [QuorumRoleManager#suspension].
+    Optional<NodeProblem> suspension() {
+        return roles.suspension();
+    }
+
     /// Returns a node to which TLS prevents connections.
     Optional<NodeProblem> tlsProblem() {
         return hasTls() ? tlsMonitor.problem() : Optional.empty();
@@ -242,8 +251,7 @@ final class NodeMetadataAccess implements AutoCloseable {
     Optional<String> startBlocker() {
         return tlsMonitor
                 .failure()
-                .or(roles.formation()::blocker)
-                .or(source::timelineMismatch)
+.or(this::roleBlocker).or(source::timelineMismatch)
                 .or(() -> quorum().flatMap(this::admissionBlocker));
     }
 

@@ -12,6 +12,8 @@ import dev.weir.broker.formation.ClusterFormation;
 import dev.weir.broker.metadata.QuorumRole;
 import dev.weir.broker.metadata.QuorumRoleAdmin;
 import dev.weir.common.TimelinePosition;
+import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.diskspace.DiskShortage;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.QuorumException;
@@ -58,10 +60,11 @@ import java.util.stream.Stream;
 /// | Observer | none | a voter's feed |
 /// | Waiting to be added | running, not in its own configuration | a voter's feed |
 /// | Voter | running | its member |
+/// | [Suspended][VoterSuspension] for lack of disk space | none | a voter's feed |
 ///
 /// A running member can do no harm, but the quorum may depend on it. A member is therefore stopped
 /// only when the leader reports a committed configuration that is newer than the member's and does
-/// not contain it.
+/// not contain it, or when it cannot write.
 ///
 /// Thread-safe. After [#start], the role changes only on the manager's own thread.
 final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
@@ -90,6 +93,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
     private final QuorumFinder finder;
     private final ClusterFormation formation;
     private final LostVoterReplacer replacer;
+    private final VoterSuspension suspension;
     private final CompletableFuture<Void> startFailure = new CompletableFuture<>();
     private final ScheduledThreadPoolExecutor thread =
             new ScheduledThreadPoolExecutor(1, new NamedThreadFactory("quorum-role"));
@@ -129,13 +133,14 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                         new NodeDirectories(config)::hasClusterData,
                         new FormationClient(channelFactory)::describe);
         replacer = new LostVoterReplacer(config.nodeId());
+        suspension = new VoterSuspension(config.metadataDir());
     }
 
     /// Takes the role that the metadata directory records, or the configured one if it records
     /// none.
     void start() {
         if (directory.runsMember(!config.isObserver() || formation.isInitialVoter())) {
-            startMember();
+            startMemberOrSuspend();
         }
         var started = member;
         if (started != null && started.quorum().isVoter()) {
@@ -170,9 +175,17 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         replacer.enable(voterChanges);
     }
 
+    /// Returns the problem of a voter that is suspended because its disk is full. Does not block.
+    Optional<NodeProblem> suspension() {
+        return suspension.problem();
+    }
+
     /// Returns the reason why the quorum cannot rely on this node while another one is stopped.
     /// Does not block.
     Optional<String> readinessFailure() {
+        if (suspension.isActive()) {
+            return suspension().map(NodeProblem::message);
+        }
         var status = source.status();
         if (status.leaderId().isEmpty()) {
             return Optional.of("the metadata quorum has no leader");
@@ -195,6 +208,31 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         member().ifPresent(running -> setting.accept(running.quorum()));
     }
 
+    private void startMemberOrSuspend() {
+        try {
+            startMember();
+            suspension.end();
+        } catch (QuorumException e) {
+            if (!DiskShortage.isCauseOf(e)) {
+                throw e;
+            }
+            suspension.begin();
+        }
+    }
+
+    /// Closes a member that has run out of disk space. Its files stay as they are.
+    private void suspend() {
+        suspension.begin();
+        var failed = member;
+        if (failed != null) {
+            var _ = readFromFeed();
+            member = null;
+            failed.quorum().disableLeadershipTransfer();
+            failed.close();
+        }
+        stopReason = null;
+    }
+
     private VoterMetadataAccess startMember() {
         boolean hasQuorum = !config.bootstrapAddresses().isEmpty() || directory.wasEverRemoved();
         var quorum =
@@ -205,7 +243,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                                 meters,
                                 hasQuorum),
                         ConfigKeys::validate,
-                        halt,
+                        suspension.intercept(halt, this::checkSoon),
                         this::onMemberStopped);
         var started = new VoterMetadataAccess(config, quorum);
         member = started;
@@ -276,7 +314,10 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         try {
             check();
         } catch (RuntimeException | Error e) {
-            if (!thread.isShutdown()) {
+            if (member == null && DiskShortage.isCauseOf(e)) {
+                // A removed voter could not record its removal. Its next member leaves again.
+                suspension.begin();
+            } else if (!thread.isShutdown()) {
                 halt.halt("failed to update this node's role in the metadata quorum", e);
             }
         }
@@ -287,7 +328,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         try {
             formation.poll();
             if (formation.isInitialVoter()) {
-                startMember();
+                startMemberOrSuspend();
             }
         } catch (ConfigException | QuorumException e) {
             startFailure.completeExceptionally(e);
@@ -300,6 +341,12 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         }
         if (!formation.isFormed() || startFailure.isDone()) {
             return;
+        }
+        if (suspension.takeRequest()) {
+            suspend();
+        }
+        if (suspension.isActive() && suspension.mayResume()) {
+            startMemberOrSuspend();
         }
         finder.remember(source);
         var running = member;
@@ -389,6 +436,9 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
     }
 
     private void checkForLostDirectory() {
+        if (suspension.isActive()) {
+            return;
+        }
         var ownId = member().map(running -> running.quorum().identity().directoryId());
         if (!isListedWithOtherDirectory(source.status(), ownId)) {
             return;
@@ -454,6 +504,9 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
     private UUID prepareNow(List<QuorumVoter> voters, boolean validateOnly) {
         if (!formation.isFormed()) {
             throw new RefusedException("it has not found the cluster yet; check its log");
+        }
+        if (suspension.isActive()) {
+            throw new RefusedException("its metadata disk is full; free up space first");
         }
         VoterCandidateCheck.requireReachable(voters);
         var running = member;

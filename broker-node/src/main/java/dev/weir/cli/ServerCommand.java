@@ -2,6 +2,7 @@
 package dev.weir.cli;
 
 import dev.weir.broker.BrokerNode;
+import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.logging.Logging;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
@@ -111,6 +112,13 @@ final class ServerCommand implements Callable<Integer> {
                             + " insecure.listeners",
                     config.describe(listener));
         }
+        new NodeDirectories(config)
+                .awaitSpace(
+                        () ->
+                                logger.warn(
+                                        "{} has no free bytes or inodes; the node starts when"
+                                                + " space is freed",
+                                        config.dataDir()));
         var node = BrokerNode.launch(config);
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, logger), "stop"));
         node.problems().addSource(ServerCommand::logOutputProblem);

@@ -145,6 +145,25 @@ class StaticConfigurationTest {
     }
 
     @Test
+    @Tag("long")
+    void corruptMetadataFileFailsWithCode78AndTheRemedyRestoresTheVoter() throws IOException {
+        startWithTopic(3, 3);
+        cluster.stop(1);
+        var metadata = operator.dataDir(1).resolve("metadata");
+        var vote = metadata.resolve("raft", operator.get(1, "cluster.id"), "current", "raft-meta");
+        Files.writeString(vote, Files.readString(vote).replace("term=", "term=9"));
+
+        assertThatThrownBy(() -> cluster.start(1))
+                .hasMessageContainingAll(vote + " is corrupt", "'A metadata file is corrupt'")
+                .extracting(ServerExitCode::of)
+                .isEqualTo(78);
+
+        Files.move(metadata, operator.directory().resolve("corrupt-metadata"));
+        cluster.start(1);
+        operator.awaitReady();
+    }
+
+    @Test
     void startsOnAVolumeWithLostAndFoundAfterAnInterruptedFormat() throws IOException {
         operator.configureStatically(1, 1);
         var metadata = operator.dataDir(1).resolve("metadata");

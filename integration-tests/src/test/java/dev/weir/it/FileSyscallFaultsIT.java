@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -113,7 +114,6 @@ class FileSyscallFaultsIT {
         "write, EIO, true",
         "'fsync,fdatasync', EIO, true",
         "'fsync,fdatasync', EIO, false",
-        "write, ENOSPC, true",
         "'fsync,fdatasync', ENOSPC, true"
     })
     void metadataLogErrorHaltsNodeAndWritesContinue(
@@ -131,6 +131,23 @@ class FileSyscallFaultsIT {
                     .asString()
                     .contains("the metadata log failed", errnoMessage(error));
             restartAndFinish(node, topic, load);
+        }
+    }
+
+    @Test
+    void metadataLogWithoutSpaceSuspendsVoterAndWritesContinue() {
+        var node = cluster.node(cluster.controller(client));
+        var topic = createTopic();
+        try (var load = VerifiableWorkload.start(topic, PARTITIONS, cluster.connection())) {
+            var logPosition = node.logText().length();
+            disks.inject(node.id(), new Fault("write", "ENOSPC", 1, METADATA));
+            writeThroughOtherNode(node, topic + "-more");
+
+            awaitCluster("node " + node.id() + " resumes voting")
+                    .until(() -> node.logText().substring(logPosition).contains("resumes voting"));
+            disks.clear(node.id());
+            finish(topic, load);
+            assertThat(errors(node, logPosition)).noneMatch(line -> line.contains("halting: "));
         }
     }
 

@@ -3,12 +3,13 @@ package dev.weir.metadata;
 
 import org.jspecify.annotations.Nullable;
 
-/// Halts the process after a fatal metadata error, such as a failed log, a full disk or an
-/// invariant violation. Continuing could make this node's state diverge from the other voters' or
-/// lose its persisted vote.
+/// Halts the process after a fatal metadata error, such as a failed log or an invariant violation.
+/// Continuing could make this node's state diverge from the other voters' or lose its persisted
+/// vote.
 ///
-/// A server logs one error and calls `Runtime.halt`. Tests record the call instead, so callers must
-/// do nothing further after it returns.
+/// A server logs one error and calls `Runtime.halt`. If the cause is a lack of disk space, it
+/// closes the quorum member instead, and starts a new one later (ADR 0047). Tests record the call.
+/// Callers must therefore do nothing further after it returns.
 @FunctionalInterface
 public interface HaltCallback {
 

@@ -150,11 +150,11 @@ public abstract sealed class QuorumException extends MetadataException {
         private final String description;
 
         public Corrupt(Path file, String detail) {
-            super(
-                    file
-                            + " is corrupt: "
-                            + detail
-                            + ": restore it from a copy, or replace this node");
+            this(file, detail, "restore it from a copy, or replace this node");
+        }
+
+        public Corrupt(Path file, String detail, String remedy) {
+            super(file + " is corrupt: " + detail + ": " + remedy);
             this.description = file + ": " + detail;
         }
 

@@ -105,7 +105,7 @@ class MetadataArchitectureTest {
 
     @Test
     void identityDependsOnlyOnFileApis() {
-        assertDependsOnlyOn(IDENTITY, ROOT, "java.io", "java.nio..");
+        assertDependsOnlyOn(IDENTITY, ROOT, "dev.weir.diskspace", "java.io", "java.nio..");
     }
 
     @Test

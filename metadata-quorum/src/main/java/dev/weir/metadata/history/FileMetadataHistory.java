@@ -145,7 +145,8 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         startSegment(image);
     }
 
-    /// Appends an applied batch. It is not durable until [#flush].
+    /// Appends an applied batch. It is not durable until [#flush]. The call can be repeated after a
+    /// failure for lack of space.
     ///
     /// @param index the metadata offset; a batch at or below [#latestOffset] is a replay and is
     ///   ignored
@@ -163,7 +164,6 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         var isOld = nowMs - segments.getLast().createdMs() >= limits.segmentMs();
         if (isFull || isOld) {
             activeFile().flush();
-            closeActiveFile();
             startSegment(after);
             expire(nowMs);
         }
@@ -177,9 +177,19 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
     private void startSegment(ClusterImage image) {
         var segment = new HistorySegment(directory, image.offset(), wallClockMs.getAsLong());
         HistoryImageFile.write(segment.imageFile(), segment.createdMs(), image);
+        HistoryDeltaFile deltas;
+        try {
+            deltas =
+                    HistoryDeltaFile.open(
+                            segment.deltasFile(), (index, term, timeMs, batch) -> true);
+        } catch (QuorumException e) {
+            // The previous segment stays the active one.
+            segment.delete();
+            throw e;
+        }
+        closeActiveFile();
         segments.addLast(segment);
-        activeFile =
-                HistoryDeltaFile.open(segment.deltasFile(), (index, term, timeMs, batch) -> true);
+        activeFile = deltas;
         AtomicFile.syncDirectory(directory);
         latestOffset = image.offset();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.identity;
 
+import dev.weir.diskspace.Ballast;
 import dev.weir.metadata.QuorumException;
 
 import org.jspecify.annotations.Nullable;
@@ -23,10 +24,11 @@ import java.util.function.BiConsumer;
 /// .lock             locked while a process has the directory open
 /// raft/<clusterId>/ the Raft log, vote and snapshots
 /// history/          past metadata batches and images
-/// ballast           reserved space, released when the disk is nearly full
+/// ballast           reserved bytes, released when the disk is full
+/// ballast.d/        reserved inodes
 /// ```
 ///
-/// Thread-safe. Immutable except for the lock.
+/// Thread-safe. Immutable except for the lock and the ballast.
 public final class MetadataDirectory implements AutoCloseable {
 
     /// The name of the file that holds the identity.
@@ -42,6 +44,7 @@ public final class MetadataDirectory implements AutoCloseable {
     private final Path realPath;
     private final DirectoryIdentity identity;
     private final FileChannel lock;
+    private final Ballast ballast;
 
     private MetadataDirectory(
             Path path, Path realPath, DirectoryIdentity identity, FileChannel lock) {
@@ -49,6 +52,7 @@ public final class MetadataDirectory implements AutoCloseable {
         this.realPath = realPath;
         this.identity = identity;
         this.lock = lock;
+        this.ballast = new Ballast(path);
     }
 
     /// Formats an empty or missing directory. The result is durable on return.
@@ -176,6 +180,11 @@ public final class MetadataDirectory implements AutoCloseable {
     /// Returns the directory of the metadata history.
     public Path historyPath() {
         return path.resolve("history");
+    }
+
+    /// Returns the space that is kept for this directory's writes on a full disk.
+    public Ballast ballast() {
+        return ballast;
     }
 
     /// Releases the lock. Idempotent.

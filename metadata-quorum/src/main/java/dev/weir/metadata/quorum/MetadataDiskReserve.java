@@ -1,117 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import dev.weir.diskspace.DiskShortage;
 import dev.weir.metadata.QuorumException;
+import dev.weir.metadata.identity.MetadataDirectory;
 
-import org.jspecify.annotations.Nullable;
-
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.FileStore;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongSupplier;
-
-/// Reserves space on the metadata disk, so that the node can halt safely before the disk is full.
-///
-/// On a full disk, Ratis leaves the file that holds the term and vote empty (ADR 0005), which
-/// destroys the voter. The reserve is a file named `ballast` that is deleted when free space falls
-/// below a watermark. Writes in progress can then complete, and the node halts.
-///
-/// Only one thread may call [#isExhausted].
+/// Sizes the ballast of a metadata directory, and releases it for the writes of Ratis, which cannot
+/// be repeated after a failure (ADR 0047). Thread-safe; the methods block on the disk.
 final class MetadataDiskReserve {
 
-    private static final int CHUNK_BYTES = 1 << 20;
+    /// Each term adds a log segment, so this covers more than twenty elections.
+    private static final int BALLAST_INODES = 32;
 
-    private final Path ballast;
-    private final long minFreeBytes;
-    private final LongSupplier usableBytes;
+    /// What Ratis needs to start or to begin a term: a preallocated log segment and small files.
+    private static final long RATIS_BYTES = 2L << 20;
 
-    private MetadataDiskReserve(Path ballast, long minFreeBytes, LongSupplier usableBytes) {
-        this.ballast = ballast;
-        this.minFreeBytes = minFreeBytes;
-        this.usableBytes = usableBytes;
-    }
+    private static final int RATIS_INODES = 4;
 
-    /// Creates the reserve, whose size equals the watermark.
+    private MetadataDiskReserve() {}
+
+    /// Creates or restores the ballast if the disk has space for it.
     ///
-    /// @param minFreeBytes the watermark; 0 disables the reserve
-    /// @throws QuorumException.Io if the free space cannot cover both the reserve and the watermark
-    static MetadataDiskReserve reserve(
-            Path directory, long minFreeBytes, LongSupplier usableBytes) {
-        var reserve =
-                new MetadataDiskReserve(directory.resolve("ballast"), minFreeBytes, usableBytes);
-        if (minFreeBytes == 0) {
-            return reserve;
+    /// @param ballastBytes its size; 0 disables it
+    static void refill(MetadataDirectory directory, long ballastBytes) {
+        if (ballastBytes > 0) {
+            directory.ballast().refill(ballastBytes, BALLAST_INODES);
         }
-        try {
-            reserve.fill();
-        } catch (IOException e) {
-            throw new QuorumException.Io(reserve.ballast, "reserve space in", e);
-        }
-        return reserve;
     }
 
-    /// Returns a supplier of the free bytes that this process can use on the directory's disk.
-    static LongSupplier usableBytesOf(Path directory) {
-        // Cached, because looking up a file store reads the whole mount table.
-        var disk = new AtomicReference<@Nullable FileStore>();
-        return () -> {
-            try {
-                var known = disk.get();
-                if (known == null) {
-                    known = Files.getFileStore(directory);
-                    disk.set(known);
-                }
-                return known.getUsableSpace();
-            } catch (IOException e) {
-                throw new QuorumException.Io(directory, "determine the free space of", e);
-            }
-        };
+    /// Frees the space for a new log segment, and returns whether that was possible.
+    static boolean makeRoomForRatis(MetadataDirectory directory) {
+        return directory.ballast().makeRoom(RATIS_BYTES, RATIS_INODES);
     }
 
-    /// Returns whether free space is below the watermark. If so, deletes the reserve, and the node
-    /// must halt.
-    boolean isExhausted() {
-        if (minFreeBytes == 0 || usableBytes.getAsLong() >= minFreeBytes) {
-            return false;
-        }
-        try {
-            Files.deleteIfExists(ballast);
-        } catch (IOException e) {
-            throw new QuorumException.Io(ballast, "delete", e);
-        }
-        return true;
-    }
-
-    private void fill() throws IOException {
-        var missing = minFreeBytes - (Files.exists(ballast) ? Files.size(ballast) : 0);
-        var usable = usableBytes.getAsLong();
-        if (usable < minFreeBytes + Math.max(0, missing)) {
-            throw new IOException(
-                    "disk nearly full: "
-                            + usable
-                            + " bytes are free, metadata needs "
-                            + (minFreeBytes + Math.max(0, missing)));
-        }
-        if (missing <= 0) {
-            return;
-        }
-        // Write real zeros, because a sparse file would reserve no space.
-        try (var out =
-                FileChannel.open(
-                        ballast,
-                        StandardOpenOption.CREATE,
-                        StandardOpenOption.TRUNCATE_EXISTING,
-                        StandardOpenOption.WRITE)) {
-            var zeros = ByteBuffer.allocate(CHUNK_BYTES);
-            for (var remaining = minFreeBytes; remaining > 0; remaining -= zeros.limit()) {
-                out.write(zeros.clear().limit((int) Math.min(remaining, CHUNK_BYTES)));
-            }
-            out.force(true);
+    /// Like [#makeRoomForRatis], before a start.
+    ///
+    /// @throws QuorumException.Io caused by a [DiskShortage], if the ballast does not suffice
+    static void requireRoomForRatis(MetadataDirectory directory) {
+        if (!makeRoomForRatis(directory)) {
+            throw new QuorumException.Io(
+                    directory.path(), "write the metadata log in", DiskShortage.error());
         }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import dev.weir.diskspace.Ballast;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.controller.ControllerEventLoop;
 import dev.weir.metadata.history.FileMetadataHistory;
@@ -24,12 +25,17 @@ import java.io.OutputStream;
 final class MetadataLoader implements MetadataLogListener {
 
     private final FileMetadataHistory history;
+    private final Ballast ballast;
     private final ImagePublisher publisher;
     private final ControllerEventLoop controller;
 
     MetadataLoader(
-            FileMetadataHistory history, ImagePublisher publisher, ControllerEventLoop controller) {
+            FileMetadataHistory history,
+            Ballast ballast,
+            ImagePublisher publisher,
+            ControllerEventLoop controller) {
         this.history = history;
+        this.ballast = ballast;
         this.publisher = publisher;
         this.controller = controller;
     }
@@ -41,7 +47,7 @@ final class MetadataLoader implements MetadataLogListener {
         var status =
                 switch (result) {
                     case ApplyResult.Applied applied -> {
-                        history.append(index, term, bytes, applied.image());
+                        ballast.run(() -> history.append(index, term, bytes, applied.image()));
                         publisher.publish(applied.image(), applied.delta());
                         yield ApplyStatus.APPLIED;
                     }
@@ -62,7 +68,7 @@ final class MetadataLoader implements MetadataLogListener {
     @Override
     public void readSnapshot(InputStream in) throws IOException {
         var image = ImageSnapshotCodec.read(in);
-        history.resume(image);
+        ballast.run(() -> history.resume(image));
         publisher.publish(image);
     }
 

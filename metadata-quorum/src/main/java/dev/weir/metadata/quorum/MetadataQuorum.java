@@ -66,11 +66,8 @@ public final class MetadataQuorum implements AutoCloseable {
             MetadataDirectory directory) {
         this.directory = directory;
         var tuning = config.tuning();
-        var reserve =
-                MetadataDiskReserve.reserve(
-                        directory.path(),
-                        tuning.minFreeDiskBytes(),
-                        MetadataDiskReserve.usableBytesOf(directory.path()));
+        MetadataDiskReserve.refill(directory, tuning.ballastBytes());
+        MetadataDiskReserve.requireRoomForRatis(directory);
         var limits =
                 new HistoryRetention(
                         tuning.history().retentionMs(), tuning.history().retentionBytes());
@@ -108,7 +105,7 @@ public final class MetadataQuorum implements AutoCloseable {
                     RatisMetadataLog.start(
                             config,
                             directory,
-                            new MetadataLoader(history, publisher, controller),
+                            new MetadataLoader(history, directory.ballast(), publisher, controller),
                             gate,
                             halt);
         } catch (RuntimeException e) {
@@ -126,7 +123,8 @@ public final class MetadataQuorum implements AutoCloseable {
             throw e;
         }
         controller.start(log, new RatisVoterReconfigurer(log, tuning.maxElectionTimeoutMs()));
-        monitor = QuorumMemberWatchdog.start(log, reserve, tuning.snapshots().intervalMs(), halt);
+        monitor = QuorumMemberWatchdog.start(log, tuning.snapshots().intervalMs(), halt);
+        monitor.addCheck(() -> MetadataDiskReserve.refill(directory, tuning.ballastBytes()));
         monitor.addCheck(new VoterAddressUpdater(log, gate)::check);
         watchForDuplicate(config);
     }
@@ -229,7 +227,7 @@ public final class MetadataQuorum implements AutoCloseable {
     /// @param halt called on a fatal error
     /// @throws dev.weir.metadata.QuorumException with a one-line message for operators, if the
     ///   directory is unformatted, wiped, corrupt, locked or another node's, or the port is in use.
-    ///   The process should exit.
+    ///   The process should exit, unless the cause is a [dev.weir.diskspace.DiskShortage].
     public static MetadataQuorum start(
             QuorumConfig config, ConfigValidator configValidator, HaltCallback halt) {
         var directory =
@@ -238,6 +236,7 @@ public final class MetadataQuorum implements AutoCloseable {
             SupersededMarker.requireAbsent(directory.path());
             RecoveryStaging.requireNotPending(directory.path());
             RaftGroupDirectory.check(directory);
+            new RaftLogChecker(directory).repairSnapshots();
             return new MetadataQuorum(config, configValidator, halt, directory);
         } catch (RuntimeException e) {
             directory.close();

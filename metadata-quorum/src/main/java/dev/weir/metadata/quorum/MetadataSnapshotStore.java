@@ -4,6 +4,7 @@ package dev.weir.metadata.quorum;
 import dev.weir.metadata.identity.AtomicFile;
 import dev.weir.metadata.log.MetadataLogListener;
 
+import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -59,16 +60,22 @@ final class MetadataSnapshotStore {
     void write(TermIndex covered, MetadataLogListener listener) throws IOException {
         var file = storage.getSnapshotFile(covered.getTerm(), covered.getIndex()).toPath();
         var temporary = file.resolveSibling(file.getFileName() + ".tmp");
-        try (var fileOut = new FileOutputStream(temporary.toFile());
-                var out = new BufferedOutputStream(fileOut)) {
-            listener.writeSnapshot(out);
-            out.flush();
-            fileOut.getFD().sync();
+        MD5Hash md5;
+        try {
+            try (var fileOut = new FileOutputStream(temporary.toFile());
+                    var out = new BufferedOutputStream(fileOut)) {
+                listener.writeSnapshot(out);
+                out.flush();
+                fileOut.getFD().sync();
+            }
+            md5 = MD5FileUtil.computeMd5ForFile(temporary.toFile());
+            // Save the checksum first. A snapshot without one would count as corrupt.
+            MD5FileUtil.saveMD5File(file.toFile(), md5);
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            // On a full disk, the log needs the space of an incomplete snapshot.
+            Files.deleteIfExists(temporary);
         }
-        var md5 = MD5FileUtil.computeMd5ForFile(temporary.toFile());
-        // Save the checksum first. A snapshot without one would be skipped or trusted unverified.
-        MD5FileUtil.saveMD5File(file.toFile(), md5);
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         AtomicFile.syncParent(file);
         storage.updateLatestSnapshot(
                 new SingleFileSnapshotInfo(

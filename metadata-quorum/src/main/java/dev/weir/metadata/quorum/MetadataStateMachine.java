@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import dev.weir.diskspace.DiskShortage;
 import dev.weir.metadata.HaltCallback;
+import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.UnsupportedFeatureLevelException;
+import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.metadata.log.MetadataLogListener;
 
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -47,6 +50,7 @@ final class MetadataStateMachine extends BaseStateMachine {
                     + " then runs as an observer), or Ratis failed";
 
     private final MetadataSnapshotStore snapshots = new MetadataSnapshotStore();
+    private final MetadataDirectory directory;
     private final MetadataLogListener listener;
     private final HaltCallback halt;
 
@@ -57,7 +61,9 @@ final class MetadataStateMachine extends BaseStateMachine {
     private long snapshotIndex = -1;
     private volatile boolean isClosing;
 
-    MetadataStateMachine(MetadataLogListener listener, HaltCallback halt) {
+    MetadataStateMachine(
+            MetadataDirectory directory, MetadataLogListener listener, HaltCallback halt) {
+        this.directory = directory;
         this.listener = listener;
         this.halt = halt;
     }
@@ -74,6 +80,7 @@ final class MetadataStateMachine extends BaseStateMachine {
         snapshots.init(storage);
         load();
         getLifeCycle().startAndTransition(() -> {});
+        RaftVoteFile.install(server.getDivision(groupId), storage, directory, halt);
     }
 
     /// Prepares for installing the leader's snapshot. Ratis requires exactly these lifecycle
@@ -185,6 +192,20 @@ final class MetadataStateMachine extends BaseStateMachine {
     public void notifyConfigurationChanged(
             long term, long index, RaftConfigurationProto configuration) {
         configurationTerm = term;
+        try {
+            RaftGroupDirectory.ensureVotersStored(
+                    directory,
+                    LogEntryProto.newBuilder()
+                            .setTerm(term)
+                            .setIndex(index)
+                            .setConfigurationEntry(configuration)
+                            .build());
+        } catch (QuorumException e) {
+            if (DiskShortage.isCauseOf(e)) {
+                halt.halt(String.valueOf(e.getMessage()), e);
+            }
+            // Ratis has logged any other error for its own attempt.
+        }
     }
 
     /// Reports the term of the configuration entry just applied, because the server's current term

@@ -66,13 +66,13 @@ public record QuorumConfig(
     ///
     /// @param electionTimeoutMs the lower bound of the election timeout. The upper bound is 1.5
     ///   times this value, and the heartbeat interval is half of it.
-    /// @param minFreeDiskBytes the free space on the metadata disk below which the node halts,
-    ///   because a full disk would truncate the file that holds its vote
+    /// @param ballastBytes the space that is kept for the metadata in case another program fills
+    ///   the disk; 0 keeps none
     public record Tuning(
             int electionTimeoutMs,
             SnapshotConfig snapshots,
             HistoryConfig history,
-            long minFreeDiskBytes,
+            long ballastBytes,
             ControllerSettings controller) {
 
         /// Returns the upper bound of the election timeout. A voter that does not respond for

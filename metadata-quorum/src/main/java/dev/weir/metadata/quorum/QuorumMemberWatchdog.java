@@ -16,8 +16,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// A background watchdog for this node's own member of the metadata quorum. It halts the node if
-/// the disk is nearly full or Ratis (the Raft library) has stopped, and makes the node step down if
-/// it stalls as leader. It also takes periodic snapshots and logs process pauses.
+/// Ratis (the Raft library) has stopped, and makes the node step down if it stalls as leader. It
+/// also takes periodic snapshots and logs process pauses.
 ///
 /// Ratis can close its division (this node's member of the Raft group) while the server keeps
 /// running and keeps reporting the last leader and commit index. Only the division's lifecycle
@@ -37,7 +37,6 @@ final class QuorumMemberWatchdog implements AutoCloseable {
     private static final long HAND_OVER_RETRY_MS = 10_000;
 
     private final RatisMetadataLog log;
-    private final MetadataDiskReserve reserve;
     private final HaltCallback halt;
     private final ScheduledExecutorService timer;
 
@@ -62,10 +61,8 @@ final class QuorumMemberWatchdog implements AutoCloseable {
     /// When the last check ended. Accessed only on `timer`.
     private long checkedNs = System.nanoTime();
 
-    private QuorumMemberWatchdog(
-            RatisMetadataLog log, MetadataDiskReserve reserve, HaltCallback halt) {
+    private QuorumMemberWatchdog(RatisMetadataLog log, HaltCallback halt) {
         this.log = log;
-        this.reserve = reserve;
         this.halt = halt;
         var threads = Thread.ofPlatform().daemon().name("weir-quorum-watch-", 0).factory();
         this.timer = Executors.newSingleThreadScheduledExecutor(threads);
@@ -73,9 +70,8 @@ final class QuorumMemberWatchdog implements AutoCloseable {
         this.snapshotExecutor = Executors.newSingleThreadScheduledExecutor(threads);
     }
 
-    static QuorumMemberWatchdog start(
-            RatisMetadataLog log, MetadataDiskReserve reserve, long snapshotMs, HaltCallback halt) {
-        var monitor = new QuorumMemberWatchdog(log, reserve, halt);
+    static QuorumMemberWatchdog start(RatisMetadataLog log, long snapshotMs, HaltCallback halt) {
+        var monitor = new QuorumMemberWatchdog(log, halt);
         monitor.schedulePeriodic(monitor.timer, CHECK_MS, monitor::check);
         monitor.leaderTimer.execute(monitor::runLeaderCheck);
         monitor.schedulePeriodic(monitor.snapshotExecutor, snapshotMs, log::snapshot);
@@ -92,7 +88,7 @@ final class QuorumMemberWatchdog implements AutoCloseable {
         toleratedWorkMs = newToleratedWorkMs;
     }
 
-    /// Runs `check`, which must not block, once per second until the watchdog is closed.
+    /// Runs `check` once per second until the watchdog is closed. It may block only on the disk.
     void addCheck(Runnable check) {
         schedulePeriodic(timer, CHECK_MS, check);
     }
@@ -141,11 +137,6 @@ final class QuorumMemberWatchdog implements AutoCloseable {
         var lateMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - checkedNs) - CHECK_MS;
         if (lateMs > PAUSE_WARN_MS) {
             LOG.warn("This process or its machine was paused for {} ms", lateMs);
-        }
-        if (reserve.isExhausted()) {
-            halt.halt(
-                    "the metadata disk is nearly full; free some space, then restart the node",
-                    null);
         }
         if (!log.isHealthy()) {
             halt.onMemberStopped(MetadataStateMachine.STOPPED);

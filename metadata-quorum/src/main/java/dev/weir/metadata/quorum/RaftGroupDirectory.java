@@ -17,12 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
-import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
-import java.util.Properties;
 
 /// Formats and validates the Ratis storage directory, `raft/<clusterId>/`.
 ///
@@ -32,8 +30,7 @@ final class RaftGroupDirectory {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftGroupDirectory.class);
 
-    /// The file that holds the term and vote, as Java properties. A full disk can leave it empty
-    /// (ADR 0005).
+    /// The file that holds the term and vote, which [RaftVoteFile] describes.
     static final String VOTE_FILE = "raft-meta";
 
     static final String VOTERS_FILE = "raft-meta.conf";
@@ -83,6 +80,7 @@ final class RaftGroupDirectory {
     /// Validates the Raft storage, and quarantines the voters file if it is corrupt.
     ///
     /// @throws QuorumException.WipedDirectory if the storage, or its term and vote, are missing
+    /// @throws QuorumException.Corrupt if the term and vote are corrupt
     /// @throws QuorumException.ForeignDirectory if it contains another Raft group, which Ratis
     ///   would also open
     static void check(MetadataDirectory directory) {
@@ -102,7 +100,7 @@ final class RaftGroupDirectory {
         } catch (IOException e) {
             throw new QuorumException.Io(raftPath, "list", e);
         }
-        checkVote(path, groupPath(path, directory.identity()).resolve("current"));
+        RaftVoteFile.check(directory);
         quarantineIfCorrupt(votersFile(directory));
     }
 
@@ -166,20 +164,35 @@ final class RaftGroupDirectory {
         }
     }
 
-    private static void checkVote(Path path, Path current) {
-        var file = current.resolve(VOTE_FILE);
-        if (!Files.exists(file)) {
-            throw new QuorumException.WipedDirectory(path, VOTE_FILE + " is missing");
+    /// Writes a configuration entry to the voters file, unless that has it or a later one. Ratis
+    /// ignores a failure of its own write, although the file is the only copy once the entry is
+    /// purged from the log.
+    ///
+    /// @throws QuorumException.Io if the file cannot be written
+    static void ensureVotersStored(MetadataDirectory directory, LogEntryProto entry) {
+        var file = votersFile(directory);
+        if (storedVotersIndex(file) < entry.getIndex()) {
+            directory.ballast().run(() -> AtomicFile.write(file, entry.toByteArray()));
         }
-        var properties = new Properties();
+    }
+
+    private static long storedVotersIndex(Path file) {
         try {
-            properties.load(new StringReader(Files.readString(file)));
-        } catch (IOException | IllegalArgumentException e) {
-            throw new QuorumException.Io(file, "read", e);
+            var stored = LogEntryProto.parseFrom(Files.readAllBytes(file));
+            return stored.hasConfigurationEntry() ? stored.getIndex() : -1;
+        } catch (IOException _) {
+            return -1;
         }
-        if (properties.getProperty("term") == null) {
-            throw new QuorumException.WipedDirectory(path, VOTE_FILE + " has no term");
-        }
+    }
+
+    /// Returns the error for a file of the Raft storage that the voter cannot do without.
+    static QuorumException.Corrupt corrupt(Path file, String detail) {
+        return new QuorumException.Corrupt(
+                file,
+                detail,
+                "if a majority of the voters is intact, move this node's metadata directory away"
+                        + " and replace the voter; see 'A metadata file is corrupt' in"
+                        + " docs/guides/operations.md");
     }
 
     /// Returns the Ratis storage directory of the group.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import dev.weir.diskspace.DiskShortage;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.controller.RetryingBrokerPortProbe;
@@ -99,8 +100,8 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     /// @param directory an open directory that has passed [RaftGroupDirectory#check]
     /// @param gate opened by this method; the caller closes it
     /// @throws QuorumException.BindFailed if the listener's port is in use
-    /// @throws QuorumException.StartFailed if the log or a snapshot is corrupt. The process must
-    ///   exit, because Ratis does not release its lock.
+    /// @throws QuorumException.Corrupt if the log or the voters file is corrupt
+    /// @throws QuorumException.StartFailed if Ratis fails for another reason
     static RatisMetadataLog start(
             QuorumConfig config,
             MetadataDirectory directory,
@@ -112,7 +113,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         var port = QuorumPortChecker.check(config.listener());
         var identity = directory.identity();
         var groupId = RaftGroupId.valueOf(identity.clusterId());
-        var stateMachine = new MetadataStateMachine(listener, halt);
+        var stateMachine = new MetadataStateMachine(directory, listener, blocking(gate, halt));
         var interceptor = new RaftRpcInterceptor(identity.peerId(), gate);
         var properties =
                 RatisProperties.of(
@@ -147,8 +148,27 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
             if (server != null) {
                 RaftServerShutdown.stop(server);
             }
-            throw new QuorumException.StartFailed(directory.path(), reason(directory, e), e);
+            throw explain(directory, e);
         }
+    }
+
+    /// A full disk does not end the process, so the member must stop responding before Ratis
+    /// continues. Ratis would otherwise acknowledge resent entries that it has only in memory.
+    private static HaltCallback blocking(VoterAdmissionGate gate, HaltCallback halt) {
+        return new HaltCallback() {
+            @Override
+            public void halt(String reason, @Nullable Throwable cause) {
+                if (DiskShortage.isCauseOf(cause)) {
+                    gate.block();
+                }
+                halt.halt(reason, cause);
+            }
+
+            @Override
+            public void onMemberStopped(String reason) {
+                halt.onMemberStopped(reason);
+            }
+        };
     }
 
     /// Prefers the stored voters, because the configured ones are outdated after a voter change.
@@ -596,13 +616,20 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
 
     /// Describes a startup failure. If the voters file parses but lists the wrong voters, Ratis
     /// fails without a message when it does not find this node in it.
-    private static String reason(MetadataDirectory directory, Exception failure) {
+    private static QuorumException explain(MetadataDirectory directory, Exception failure) {
+        try {
+            new RaftLogChecker(directory).requireIntactLog();
+        } catch (QuorumException e) {
+            return e;
+        }
         var message = rootMessage(failure);
         return message.equals("null")
-                ? RaftGroupDirectory.votersFile(directory)
-                        + " is corrupt: move it away and restart the node, which then reads the"
-                        + " voters from the log"
-                : message;
+                ? new QuorumException.Corrupt(
+                        RaftGroupDirectory.votersFile(directory),
+                        "it does not list this voter",
+                        "move it away and restart the node, which then reads the voters from the"
+                                + " log")
+                : new QuorumException.StartFailed(directory.path(), message, failure);
     }
 
     /// Returns the message of the root cause, on one line.

@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 /// the other voters may have committed them. Not thread-safe.
 final class StoppedVoterLog {
     /// Above the limit for one entry in [RatisProperties].
-    private static final SizeInBytes MAX_ENTRY_BYTES = SizeInBytes.valueOf("4MB");
+    static final SizeInBytes MAX_ENTRY_BYTES = SizeInBytes.valueOf("4MB");
 
     private ClusterImage image = ClusterImage.EMPTY;
     private RaftLogPosition last = RaftLogPosition.NONE;
@@ -87,12 +87,7 @@ final class StoppedVoterLog {
     }
 
     private void readSegments(Path directory) throws IOException {
-        var segments =
-                list(directory).stream()
-                        .flatMap(file -> Stream.ofNullable(LogSegmentPath.matchLogSegment(file)))
-                        .sorted(Comparator.comparing(LogSegmentPath::getStartEnd))
-                        .toList();
-        for (var segment : segments) {
+        for (var segment : segments(directory)) {
             var file = segment.getPath();
             LogSegment.readSegmentFile(
                     file.toFile(),
@@ -150,7 +145,16 @@ final class StoppedVoterLog {
         }
     }
 
-    private static List<Path> list(Path directory) throws IOException {
+    /// Returns the log segments in a directory, oldest first.
+    static List<LogSegmentPath> segments(Path directory) throws IOException {
+        return list(directory).stream()
+                .flatMap(file -> Stream.ofNullable(LogSegmentPath.matchLogSegment(file)))
+                .sorted(Comparator.comparing(LogSegmentPath::getStartEnd))
+                .toList();
+    }
+
+    /// Returns the entries of a directory, or none if it is missing.
+    static List<Path> list(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return List.of();
         }

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.UUID;
 
 /// Builds quorum configurations for tests. They use production settings unless a test overrides
-/// them, and have no minimum of free disk space.
+/// them, and have no ballast.
 final class QuorumConfigFixtures {
 
     private static final int ELECTION_TIMEOUT_MS = 800;

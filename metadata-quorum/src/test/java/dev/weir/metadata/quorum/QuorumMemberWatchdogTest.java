@@ -14,30 +14,24 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicLong;
 
-/// Tests that [QuorumMemberWatchdog] takes periodic snapshots, and halts the node when the disk is
-/// nearly full or Ratis stops.
+/// Tests that [QuorumMemberWatchdog] takes periodic snapshots, and halts the node when Ratis stops.
 class QuorumMemberWatchdogTest {
 
-    private static final long WATERMARK = 1 << 20;
     private static final long NEVER_MS = 3_600_000;
 
     @TempDir private Path temporary;
 
     private final RecordingHaltCallback halts = new RecordingHaltCallback();
     private final RecordingLogListener listener = new RecordingLogListener();
-    private final AtomicLong usable = new AtomicLong(10 * WATERMARK);
     private MetadataDirectory held;
     private RatisMetadataLog log;
-    private MetadataDiskReserve reserve;
 
     @BeforeEach
     void startLeader() {
         var directory = temporary.resolve("quorum");
         MetadataQuorum.format(directory, UUID.randomUUID(), QuorumTestNode.NODE);
         held = MetadataDirectory.open(directory, QuorumTestNode.NODE, null);
-        reserve = MetadataDiskReserve.reserve(directory, WATERMARK, usable::get);
         log =
                 RatisMetadataLog.start(
                         QuorumTestNode.config(directory),
@@ -55,22 +49,8 @@ class QuorumMemberWatchdogTest {
     }
 
     @Test
-    void haltsWhenTheDiskIsNearlyFull() {
-        try (var monitor = QuorumMemberWatchdog.start(log, reserve, NEVER_MS, halts)) {
-            assertThat(halts.reasons()).isEmpty();
-
-            usable.set(WATERMARK - 1);
-
-            await("halted").until(() -> !halts.reasons().isEmpty());
-            assertThat(monitor).isNotNull();
-        }
-        assertThat(halts.reasons().getFirst()).contains("nearly full");
-        assertThat(held.path().resolve("ballast")).doesNotExist();
-    }
-
-    @Test
     void haltsWhenRatisStopsInRunningProcess() {
-        try (var monitor = QuorumMemberWatchdog.start(log, reserve, NEVER_MS, halts)) {
+        try (var monitor = QuorumMemberWatchdog.start(log, NEVER_MS, halts)) {
             log.propose(RecordingLogListener.bytes("boom"));
 
             await("the monitor halts the node")
@@ -86,7 +66,7 @@ class QuorumMemberWatchdogTest {
     void takesSnapshotsPeriodically() {
         log.propose(RecordingLogListener.bytes("a"));
 
-        try (var monitor = QuorumMemberWatchdog.start(log, reserve, 50, halts)) {
+        try (var monitor = QuorumMemberWatchdog.start(log, 50, halts)) {
             await("snapshotted").until(() -> listener.events().contains("snapshot"));
             assertThat(monitor).isNotNull();
         }

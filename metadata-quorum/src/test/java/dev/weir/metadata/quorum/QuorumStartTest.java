@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -22,7 +24,9 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /// Checks that the quorum fails to start, with a one-line error, on an unusable directory or a port
 /// in use.
@@ -106,11 +110,49 @@ class QuorumStartTest {
     }
 
     @Test
-    void rejectsCorruptSnapshot() throws IOException {
+    void rejectsVoteFileWithChangedTerm() throws IOException {
         QuorumTestNode.start(QuorumTestNode.config(directory)).close();
-        flipAByteIn(group().resolve("sm"), "snapshot.");
+        Files.writeString(vote(), Files.readString(vote()).replace("term=1", "term=0"));
 
-        assertStartFails(QuorumTestNode.config(directory), QuorumException.StartFailed.class);
+        assertCorrupt(directory, vote() + " is corrupt");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"snapshot", "checksum", "no checksum"})
+    void rebuildsCorruptSnapshotFromLog(String damage) throws IOException {
+        try (var node = QuorumTestNode.start(QuorumTestNode.config(directory)).withBroker()) {
+            node.createTopic("a");
+        }
+        var snapshots = group().resolve("sm");
+        switch (damage) {
+            case "snapshot" -> flipAByteIn(snapshots, "snapshot.");
+            case "checksum" -> Files.writeString(only(snapshots, "*.md5"), "not a checksum");
+            default -> Files.delete(only(snapshots, "*.md5"));
+        }
+
+        try (var node = QuorumTestNode.start(QuorumTestNode.config(directory))) {
+            assertThat(node.topics()).containsExactly("a");
+        }
+        assertThat(snapshots.resolve(RaftLogChecker.DAMAGED_SNAPSHOT)).exists();
+    }
+
+    @Test
+    void rejectsCorruptOrMissingSnapshotWhoseEntriesArePurged() throws IOException {
+        var tuning =
+                QuorumConfigFixtures.tuning(
+                        new QuorumConfig.SnapshotConfig(20, 1, 3_600_000, 4 << 10));
+        var config = QuorumConfigFixtures.with(tuning, QuorumTestNode.config(directory));
+        try (var node = QuorumTestNode.start(config).withBroker()) {
+            IntStream.range(0, 60).forEach(i -> node.createTopic("topic-" + i));
+        }
+        var snapshots = group().resolve("sm");
+        flipAByteIn(snapshots, "snapshot.");
+
+        assertCorrupt(directory, "the log no longer has its entries");
+        assertThat(snapshots.resolve(RaftLogChecker.DAMAGED_SNAPSHOT)).doesNotExist();
+
+        delete(snapshots);
+        assertCorrupt(directory, "in neither a log segment nor a snapshot");
     }
 
     @Test
@@ -122,7 +164,13 @@ class QuorumStartTest {
         }
         flipAByteIn(killed.resolve("raft/" + identity.clusterId() + "/current"), "log_");
 
-        assertStartFails(QuorumTestNode.config(killed), QuorumException.StartFailed.class);
+        assertCorrupt(killed, "log_inprogress_0 is corrupt");
+        // The failed start has released the lock of Ratis.
+        Files.copy(
+                only(vote().getParent(), "log_*"),
+                only(killed.resolve("raft/" + identity.clusterId() + "/current"), "log_*"),
+                StandardCopyOption.REPLACE_EXISTING);
+        QuorumTestNode.start(QuorumTestNode.config(killed)).close();
     }
 
     @Test
@@ -149,7 +197,7 @@ class QuorumStartTest {
         Files.write(voters, content);
 
         assertThatThrownBy(() -> QuorumTestNode.start(QuorumTestNode.config(directory)))
-                .isInstanceOf(QuorumException.StartFailed.class)
+                .isInstanceOf(QuorumException.Corrupt.class)
                 .hasMessageContaining(voters + " is corrupt");
     }
 
@@ -196,6 +244,19 @@ class QuorumStartTest {
                 .isInstanceOf(exception)
                 .hasMessageNotContaining("\n");
         assertThat(halts.reasons()).isEmpty();
+    }
+
+    private static void assertCorrupt(Path directory, String detail) {
+        assertThatThrownBy(() -> QuorumTestNode.start(QuorumTestNode.config(directory)))
+                .isInstanceOf(QuorumException.Corrupt.class)
+                .hasMessageContainingAll(detail, "'A metadata file is corrupt'")
+                .hasMessageNotContainingAny("\n", "MD5");
+    }
+
+    private static Path only(Path directory, String glob) throws IOException {
+        try (var files = Files.newDirectoryStream(directory, glob)) {
+            return files.iterator().next();
+        }
     }
 
     private static void flipAByteIn(Path directory, String prefix) throws IOException {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum.peer;
 
+import dev.weir.diskspace.Ballast;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.history.ImageLookupResult;
@@ -82,6 +83,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
     private final LongFunction<ImageLookupResult> history;
     private final HaltCallback halt;
     private final VoterIntegrityFile file;
+    private final Ballast ballast;
     private final EmptyLogElectionGuard discarded;
     private final DuplicateVoterDetector duplicates;
 
@@ -102,6 +104,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
     private final VoterAdmission admission;
     private volatile @Nullable LocalRaftLogReader log;
     private volatile boolean isClosed;
+    private volatile boolean isBlocked;
     private volatile boolean hasLoggedStaleDisk;
 
     /// Whether this process has not yet seen a configuration that lists it as a voter.
@@ -125,6 +128,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
         this.history = history;
         this.halt = halt;
         file = new VoterIntegrityFile(directory.path());
+        ballast = directory.ballast();
         discarded = new EmptyLogElectionGuard(directory.path());
         this.connections = connections;
         addresses = new VoterAddressBook(connections);
@@ -471,17 +475,24 @@ public final class VoterAdmissionGate implements AutoCloseable {
 
     private void write(VoterIntegrityState state) {
         try {
-            file.write(state);
+            ballast.run(() -> file.write(state));
         } catch (QuorumException e) {
+            block();
             halt.halt(String.valueOf(e.getMessage()), e);
             throw e;
         }
     }
 
+    /// Blocks all further votes, entries and snapshots, because this voter cannot make them
+    /// durable.
+    public void block() {
+        isBlocked = true;
+    }
+
     /// Returns whether a vote request may be sent to `peer`, or considered from `peer`.
     public boolean canVote(String peer, RequestVoteRequestProto request) {
         var local = log;
-        if (local == null) {
+        if (local == null || isBlocked) {
             return false;
         }
         tryRefresh(local);
@@ -499,7 +510,7 @@ public final class VoterAdmissionGate implements AutoCloseable {
     /// Returns whether entries or a snapshot may be accepted from the leader of a term, on a stream
     /// that [#admitsLeader] has admitted. Does not block.
     synchronized boolean canFollow(String leader, long term) {
-        return log != null && admission.canFollow(leader, term);
+        return log != null && !isBlocked && admission.canFollow(leader, term);
     }
 
     /// Compares this voter's log with the leader's, before the first message of a stream or a term.

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.NodeProblem;
+import dev.weir.broker.problem.core.Severity;
+import dev.weir.diskspace.DiskShortage;
+import dev.weir.metadata.HaltCallback;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Tracks whether a voter is suspended: its quorum member is stopped because the metadata disk is
+/// full, and the node runs as an observer until the member can start again (ADR 0047).
+///
+/// Any thread may request a suspension or read the state. Only the thread of [QuorumRoleManager]
+/// begins and ends one.
+final class VoterSuspension {
+    private static final Logger LOG = LoggerFactory.getLogger(VoterSuspension.class);
+
+    /// The minimum time between two starts of the member, in case each one fails again.
+    private static final long RESUME_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
+
+    private final Path directory;
+    private final AtomicBoolean isRequested = new AtomicBoolean();
+    private volatile boolean isActive;
+    private long resumeAtNs = System.nanoTime();
+
+    /// @param directory the metadata directory
+    VoterSuspension(Path directory) {
+        this.directory = directory;
+    }
+
+    /// Returns the halt callback for one member. It turns a failure for lack of space into a
+    /// request, and ignores the failures that follow from it. Any other cause among those occurs
+    /// again in the next member.
+    ///
+    /// @param onRequest must not block
+    HaltCallback intercept(HaltCallback halt, Runnable onRequest) {
+        var hasRunOutOfSpace = new AtomicBoolean();
+        return (reason, cause) -> {
+            if (DiskShortage.isCauseOf(cause) && !hasRunOutOfSpace.getAndSet(true)) {
+                LOG.warn("The quorum member has run out of disk space: {}", String.valueOf(cause));
+                isRequested.set(true);
+                onRequest.run();
+            } else if (hasRunOutOfSpace.get()) {
+                LOG.debug(
+                        "Ignoring a failure of a member that is being suspended: {}",
+                        reason,
+                        cause);
+            } else {
+                halt.halt(reason, cause);
+            }
+        };
+    }
+
+    /// Returns whether a member has run out of space since the last call.
+    boolean takeRequest() {
+        return isRequested.getAndSet(false);
+    }
+
+    void begin() {
+        if (!isActive) {
+            isActive = true;
+            LOG.warn(
+                    "This node stops voting in the metadata quorum, because {} has no free bytes"
+                            + " or inodes. It resumes when space is freed",
+                    directory);
+        }
+    }
+
+    boolean isActive() {
+        return isActive;
+    }
+
+    boolean mayResume() {
+        return System.nanoTime() - resumeAtNs >= 0;
+    }
+
+    /// Records that a member has started.
+    void end() {
+        if (isActive) {
+            isActive = false;
+            resumeAtNs = System.nanoTime() + RESUME_INTERVAL_NS;
+            LOG.info("The metadata disk has space again, so this node resumes voting");
+        }
+    }
+
+    /// Returns the health problem of a suspended voter.
+    Optional<NodeProblem> problem() {
+        return isActive
+                ? Optional.of(
+                        new NodeProblem(
+                                HealthCode.DISK_FULL,
+                                Severity.BROKEN,
+                                "the metadata disk is full, so the node has stopped voting",
+                                "Free up bytes or inodes at "
+                                        + directory
+                                        + ". The node then resumes without a restart."))
+                : Optional.empty();
+    }
+}
