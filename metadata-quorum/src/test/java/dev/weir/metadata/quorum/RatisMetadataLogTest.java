@@ -12,12 +12,22 @@ import dev.weir.metadata.log.ProposalOutcome;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.util.ExitUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.slf4j.helpers.NOPLogger;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -67,6 +77,17 @@ class RatisMetadataLogTest {
         assertThat(listener.texts()).containsExactly("a", "b", "c");
         assertThat(log.leaderHint()).hasValue(NODE);
         assertThat(log.isHealthy()).isTrue();
+    }
+
+    /// That entry carries the commit index to the followers before the next heartbeat.
+    @Test
+    void appendsAnotherEntryAfterACommit() {
+        var log = startLeader(config(directory), new RecordingLogListener());
+
+        var _ = proposeAll(log, "a");
+
+        // The first two entries are the configuration and the proposal.
+        await("a third entry").until(() -> log.lastIndex() >= 2);
     }
 
     @Test
@@ -142,6 +163,21 @@ class RatisMetadataLogTest {
     }
 
     @Test
+    void haltsWhenARatisThreadDies() {
+        var log = startLeader(config(directory), new RecordingLogListener());
+        var updater =
+                Thread.getAllStackTraces().keySet().stream()
+                        .filter(thread -> thread.getName().startsWith(log.peerId().toString()))
+                        .filter(thread -> thread.getName().endsWith("StateMachineUpdater"))
+                        .findFirst()
+                        .orElseThrow();
+
+        updater.getThreadGroup().uncaughtException(updater, new IllegalStateException("expected"));
+
+        assertThat(halts.reasons()).singleElement().asString().contains("died");
+    }
+
+    @Test
     void stopsRatisPauseMonitorThread() {
         startLeader(config(directory), new RecordingLogListener());
 
@@ -179,10 +215,7 @@ class RatisMetadataLogTest {
     void deniesAdminCallsOnQuorumPort() throws Exception {
         var log = startLeader(config(directory), new RecordingLogListener());
         var channel =
-                org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder.forAddress(
-                                "127.0.0.1", log.port())
-                        .usePlaintext()
-                        .build();
+                NettyChannelBuilder.forAddress("127.0.0.1", log.port()).usePlaintext().build();
         try {
             var admin =
                     org.apache.ratis.proto.grpc.AdminProtocolServiceGrpc.newBlockingStub(channel);
@@ -196,6 +229,72 @@ class RatisMetadataLogTest {
         } finally {
             channel.shutdownNow();
         }
+    }
+
+    @Test
+    void rejectsMessageAddressedToAnotherVoter() {
+        var log = startLeader(config(directory), new RecordingLogListener());
+        var groupId = RaftGroupId.valueOf(MetadataDirectory.identityOf(directory).clusterId());
+        var header =
+                RaftRpcRequestProto.newBuilder()
+                        .setRequestorId(ByteString.copyFromUtf8("8-" + UUID.randomUUID()))
+                        .setReplyId(ByteString.copyFromUtf8("9-" + UUID.randomUUID()))
+                        .setRaftGroupId(
+                                RaftGroupIdProto.newBuilder().setId(groupId.toByteString()));
+        var request = RequestVoteRequestProto.newBuilder().setServerRequest(header).build();
+        var channel =
+                NettyChannelBuilder.forAddress("127.0.0.1", log.port()).usePlaintext().build();
+        try {
+            var voter = RaftServerProtocolServiceGrpc.newBlockingStub(channel);
+
+            assertThatThrownBy(() -> voter.requestVote(request))
+                    .hasMessageContaining("addressed to another voter");
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    @Test
+    void ratisThrowsInsteadOfExitingTheProcess() {
+        startLeader(config(directory), new RecordingLogListener());
+
+        assertThatThrownBy(() -> ExitUtils.terminate(1, "expected", NOPLogger.NOP_LOGGER))
+                .isInstanceOf(ExitUtils.ExitException.class);
+    }
+
+    /// Every write to `/dev/full` fails for lack of space.
+    @Test
+    void reportsVoteThatCannotBeWrittenAndKeepsThePreviousOne() throws IOException {
+        var log = startLeader(config(directory), new RecordingLogListener());
+        var vote = raftFile(RaftGroupDirectory.VOTE_FILE);
+        var before = Files.readString(vote);
+        Files.createSymbolicLink(raftFile("raft-meta.tmp"), Path.of("/dev/full"));
+
+        log.stepDown();
+
+        await("the failure is reported").until(() -> !halts.reasons().isEmpty());
+        assertThat(halts.reasons().getFirst()).contains("raft-meta", "No space left");
+        assertThat(vote).hasContent(before);
+        Files.delete(raftFile("raft-meta.tmp"));
+    }
+
+    @Test
+    void storesVotersThatRatisFailedToWrite() throws IOException {
+        var listener = new RecordingLogListener();
+        var log = startLeader(config(directory), listener);
+        Files.createSymbolicLink(raftFile("raft-meta.conf.tmp"), Path.of("/dev/full"));
+
+        log.stepDown();
+        await("a second leadership")
+                .until(() -> listener.events().stream().filter("ready"::equals).count() == 2);
+
+        var stored = Files.readAllBytes(raftFile(RaftGroupDirectory.VOTERS_FILE));
+        assertThat(LogEntryProto.parseFrom(stored).getIndex()).isEqualTo(log.votersIndex());
+    }
+
+    private Path raftFile(String name) {
+        return RaftGroupDirectory.groupPath(directory, MetadataDirectory.identityOf(directory))
+                .resolve("current", name);
     }
 
     @Test

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 
 /// Tests a quorum of three real voters, one of which runs on a restored or cloned disk (ADR 0024).
@@ -56,7 +57,9 @@ class StaleVoterTest {
         var behind = cluster.start(3).quorum();
         await("the stale disk is detected").until(stale::isStale);
         assertThat(stale.admissionBlocker().orElseThrow()).contains("stale", "node 2");
-        assertThat(behind.leaderHint()).isEmpty();
+        await("no leader is elected")
+                .during(Duration.ofSeconds(2))
+                .until(() -> behind.leaderHint().isEmpty());
 
         // The voter is still marked stale after a restart.
         var file = new VoterIntegrityFile(cluster.directory(1));
@@ -168,7 +171,8 @@ class StaleVoterTest {
         var file = new VoterIntegrityFile(cluster.directory(1));
         await("node 1 has persisted the divergence")
                 .until(() -> !file.read().divergences().isEmpty());
-        await("node 2 has applied its own history")
+        await("node 2 keeps its own history")
+                .during(Duration.ofSeconds(2))
                 .until(() -> VoterCluster.hasApplied(diverged, "2"));
 
         cluster.stop(2);

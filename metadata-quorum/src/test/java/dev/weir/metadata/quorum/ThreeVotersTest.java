@@ -65,6 +65,28 @@ class ThreeVotersTest {
 
     @Test
     @Tag("long")
+    void leaderPurgesItsLogWhileAFollowerIsStopped() {
+        cluster.alter("1");
+        var identity = cluster.leader().quorum().identity();
+        cluster.stop(identity.nodeId() % VOTERS + 1);
+
+        for (var i = 2; i <= 150; i++) {
+            cluster.alter(Integer.toString(i));
+        }
+
+        var log =
+                RaftGroupDirectory.groupPath(cluster.directory(identity.nodeId()), identity)
+                        .resolve("current");
+        await("the first segment is purged")
+                .until(
+                        () ->
+                                StoppedVoterLog.segments(log).stream()
+                                        .map(segment -> segment.getPath().getFileName().toString())
+                                        .noneMatch(name -> name.startsWith("log_0-")));
+    }
+
+    @Test
+    @Tag("long")
     void recoversInAnyVoterStartOrder() {
         cluster.alter("1");
         for (var order : new int[][] {{3, 1, 2}, {2, 3, 1}}) {

@@ -22,7 +22,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -116,6 +118,30 @@ class UnresponsiveVoterTest {
 
         await("the voter with the longer log is the leader")
                 .until(() -> status(healthy).role() == QuorumStatus.Role.LEADER);
+    }
+
+    /// Every write to `/dev/full` fails for lack of space.
+    @Test
+    void voterThatCouldNotWriteItsTermAcceptsNoEntries() throws IOException {
+        var directory = cluster.directory(faulty);
+        var temporaryVote =
+                RaftGroupDirectory.groupPath(directory, node(faulty).quorum().identity())
+                        .resolve("current", "raft-meta.tmp");
+        Files.createSymbolicLink(temporaryVote, Path.of("/dev/full"));
+        try {
+            handOverTo(healthy);
+            await("the failure is reported").until(() -> !node(faulty).halts().isEmpty());
+            Files.delete(temporaryVote);
+
+            cluster.alter("1");
+            awaitApplied(healthy, "1");
+
+            await("the voter stays behind")
+                    .during(Duration.ofSeconds(2))
+                    .until(() -> !VoterCluster.hasApplied(node(faulty), "1"));
+        } finally {
+            cluster.stop(faulty);
+        }
     }
 
     private static QuorumConfig.Tuning tuning(int electionTimeoutMs) {
