@@ -29,9 +29,18 @@ public final class TestDataDirectories {
     /// Opens a formatted data directory.
     public static DataDirectory open(
             DataDirectoryConfig config, Disk disk, DirectoryDependencies ports, UUID incarnation) {
+        return open(config, disk, BootId.ofThisMachine(), ports, incarnation);
+    }
+
+    /// Opens a formatted data directory as if the machine had the given boot id.
+    static DataDirectory open(
+            DataDirectoryConfig config,
+            Disk disk,
+            BootId bootId,
+            DirectoryDependencies ports,
+            UUID incarnation) {
         return DataDirectory.open(
                 config,
-                new DataDirectory.Environment(
-                        disk, BootId.ofThisMachine(), Clocks.SYSTEM, incarnation, ports));
+                new DataDirectory.Environment(disk, bootId, Clocks.SYSTEM, incarnation, ports));
     }
 }

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.security.Authenticator;
+import dev.weir.broker.security.Authorizer;
+import dev.weir.log.checkpoint.BootId;
+import dev.weir.log.disk.Disk;
+import dev.weir.metadata.HaltCallback;
+
+/// Starts and stops nodes for tests that simulate their machines, and so cannot use [TestCluster].
+public final class TestNodeLauncher {
+
+    private TestNodeLauncher() {}
+
+    /// Starts a node without security, and returns once its listeners are open.
+    ///
+    /// @param disk used for the data directories; the metadata stays on the real file system
+    public static BrokerNode launch(
+            BrokerConfig config, Disk disk, BootId bootId, HaltCallback halt) {
+        return BrokerNode.launch(
+                config,
+                halt,
+                Authenticator.NONE,
+                Authorizer.ALLOW_ALL,
+                (directory, ports, incarnation) ->
+                        TestDataDirectories.open(directory, disk, bootId, ports, incarnation));
+    }
+
+    /// Closes a node without notifying the controller or transferring any leadership.
+    public static void closeWithoutTransfers(BrokerNode node) {
+        node.closeWithoutTransfers();
+    }
+}

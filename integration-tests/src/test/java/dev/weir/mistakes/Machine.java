@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.mistakes;
+
+import dev.weir.broker.BrokerNode;
+import dev.weir.broker.TestNodeLauncher;
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.log.checkpoint.BootId;
+
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/// The files of one node, and the node itself while it runs in this JVM.
+///
+/// A crash copies the data directory between two disk operations, closes the node without a
+/// controlled shutdown, and puts the copy back. The metadata directory stays as the node left it,
+/// because other voters may have received its promises after the copy. For the same reason, a node
+/// that stores records after the copy keeps its directory, and has then stopped cleanly.
+///
+/// One thread calls the methods. A node that halts crashes on a thread of its own.
+final class Machine {
+    private static final long CLOSE_TIMEOUT_SECONDS = 60;
+
+    private final int id;
+    private final Path directory;
+    private final Map<String, String> settings;
+    private final Consumer<String> events;
+    private BootId bootId = newBootId();
+    private volatile NodeRun run;
+
+    /// @param settings the node's configuration, whose `data.dir` must be `directory/data`
+    Machine(int id, Path directory, Map<String, String> settings, Consumer<String> events) {
+        this.id = id;
+        this.directory = directory;
+        this.settings = settings;
+        this.events = events;
+        FileTrees.unchecked(
+                () -> {
+                    Files.createDirectories(directory);
+                    Files.write(
+                            configFile(),
+                            settings.entrySet().stream().map(Object::toString).toList());
+                });
+    }
+
+    int id() {
+        return id;
+    }
+
+    Path configFile() {
+        return directory.resolve("weir.properties");
+    }
+
+    Path dataDir() {
+        return directory.resolve("data");
+    }
+
+    Path metadataDir() {
+        return dataDir().resolve("metadata");
+    }
+
+    String address() {
+        return settings.get("listen.address");
+    }
+
+    boolean isRunning() {
+        return run != null && !run.isStopping.get();
+    }
+
+    boolean isReady() {
+        return isRunning() && run.isReady;
+    }
+
+    /// Returns the channel to the node that was started last.
+    ManagedChannel channel() {
+        return run.channel;
+    }
+
+    /// Starts the node unless it runs, without waiting until it is ready. A node that refuses to
+    /// start stays stopped.
+    void start() {
+        if (isRunning()) {
+            return;
+        }
+        awaitStopped();
+        run = new NodeRun();
+        run.launch();
+    }
+
+    /// Begins a crash, which [#awaitStopped] completes. Does nothing to a stopped node.
+    void beginCrash(boolean isPowerCut) {
+        if (run != null) {
+            run.crash(isPowerCut);
+        }
+        if (isPowerCut) {
+            bootId = newBootId();
+        }
+    }
+
+    /// Returns the number of writes of records since the start, or 0 if the node is stopped.
+    long recordWrites() {
+        return isRunning() ? run.disk.recordWrites() : 0;
+    }
+
+    /// Returns when the files of a node that is not running no longer change.
+    void awaitStopped() {
+        if (run != null && !isRunning()) {
+            run.stopped.orTimeout(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
+        }
+    }
+
+    /// Copies the data directory, including the metadata, as a file system snapshot does.
+    void copyTo(Path target) {
+        if (isRunning()) {
+            var _ = run.disk.copy(dataDir(), target, _ -> true, false);
+        } else {
+            awaitStopped();
+            FileTrees.copy(dataDir(), target);
+        }
+    }
+
+    private static BootId newBootId() {
+        return new BootId(UUID.randomUUID().toString());
+    }
+
+    /// The node from one start until it has stopped.
+    private final class NodeRun {
+        final CrashableDisk disk = new CrashableDisk();
+        final ManagedChannel channel =
+                Grpc.newChannelBuilder(address(), InsecureChannelCredentials.create()).build();
+        final AtomicBoolean isStopping = new AtomicBoolean();
+        final CompletableFuture<Void> stopped = new CompletableFuture<>();
+
+        /// Completes with null if the node refuses to start.
+        final CompletableFuture<BrokerNode> launched = new CompletableFuture<>();
+
+        volatile boolean isReady;
+
+        void launch() {
+            try {
+                var node =
+                        TestNodeLauncher.launch(
+                                BrokerConfig.of(settings),
+                                disk,
+                                bootId,
+                                (reason, _) -> exit("halts: " + reason));
+                launched.complete(node);
+                var _ = Thread.ofVirtual().start(() -> awaitReady(node));
+            } catch (RuntimeException e) {
+                launched.complete(null);
+                exit("does not start: " + e.getMessage());
+            }
+        }
+
+        private void awaitReady(BrokerNode node) {
+            try {
+                node.awaitReady();
+                isReady = true;
+            } catch (RuntimeException e) {
+                exit("does not join: " + e.getMessage());
+            }
+        }
+
+        private void exit(String reason) {
+            if (!isStopping.get()) {
+                events.accept("node " + id + " " + reason);
+                crash(false);
+            }
+        }
+
+        void crash(boolean isPowerCut) {
+            if (!isStopping.compareAndSet(false, true)) {
+                return;
+            }
+            var copy = directory.resolve("crash");
+            try {
+                long writes =
+                        disk.copy(
+                                dataDir(),
+                                copy,
+                                path -> !path.startsWith(metadataDir()),
+                                isPowerCut);
+                var _ =
+                        stopped.completeAsync(
+                                () -> close(copy, writes),
+                                Thread.ofPlatform().name("crash-" + id)::start);
+            } catch (RuntimeException e) {
+                stopped.completeExceptionally(e);
+            }
+        }
+
+        private Void close(Path copy, long copiedWrites) {
+            channel.shutdownNow();
+            var node = launched.join();
+            try {
+                if (node != null) {
+                    TestNodeLauncher.closeWithoutTransfers(node);
+                }
+            } catch (RuntimeException e) {
+                // A crashed process would not have run the code that failed.
+                events.accept("node " + id + " fails to close: " + e);
+            }
+            if (disk.recordWrites() != copiedWrites) {
+                events.accept("node " + id + " stops cleanly, because it was storing records");
+                FileTrees.delete(copy);
+                return null;
+            }
+
+            FileTrees.move(metadataDir(), copy.resolve("metadata"));
+            FileTrees.delete(dataDir());
+            FileTrees.move(copy, dataDir());
+            return null;
+        }
+    }
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.mistakes;
+
+import dev.weir.api.v1.ExplainPartitionRequest;
+import dev.weir.api.v1.ExplainServiceGrpc;
+import dev.weir.api.v1.TopicRef;
+import dev.weir.cli.CliRunResult;
+
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/// Runs every `weir` command of the generator. The operator confirms whatever a command asks, but
+/// never discards records or acknowledges a loss, because the checks expect both to remain.
+final class OperatorCommands {
+    private static final Pattern REPAIR =
+            Pattern.compile(
+                    "weir (cluster elect-leaders --topic \\S+ --partition \\d+ --unclean|topic"
+                            + " salvage \\S+ --partition \\d+)");
+
+    private final MistakeCluster cluster;
+    private final Consumer<String> events;
+
+    OperatorCommands(MistakeCluster cluster, Consumer<String> events) {
+        this.cluster = cluster;
+        this.events = events;
+    }
+
+    /// Returns whether the stopped node is now the only voter.
+    boolean recoverQuorum(Machine survivor) {
+        return run("recover-quorum --execute --config " + survivor.configFile());
+    }
+
+    void setVoters(List<Integer> ids) {
+        var _ =
+                runOnCluster(
+                        "cluster voters "
+                                + ids.stream()
+                                        .map(String::valueOf)
+                                        .collect(Collectors.joining(",")));
+    }
+
+    /// Runs the command of a backup timer.
+    void backUp() {
+        var _ =
+                runOnCluster(
+                        "backup create " + cluster.backupDir() + " --prune --retry-timeout 2s");
+    }
+
+    /// Runs the unclean elections and salvages that `explain` mentions for a partition, in that
+    /// order and regardless of its warnings, until one succeeds.
+    ///
+    /// @return whether one has succeeded
+    boolean followAdvice(MistakeCluster.View view, String topic, int partition) {
+        var request =
+                ExplainPartitionRequest.newBuilder()
+                        .setTopic(TopicRef.newBuilder().setName(topic))
+                        .setPartition(partition)
+                        .build();
+        var commands =
+                MistakeCluster.call(
+                                view.source(),
+                                channel ->
+                                        ExplainServiceGrpc.newBlockingStub(channel)
+                                                .explainPartition(request))
+                        .stream()
+                        .flatMap(response -> response.getFindingsList().stream())
+                        .flatMap(
+                                finding ->
+                                        REPAIR.matcher(
+                                                        finding.getCommand()
+                                                                + " "
+                                                                + finding.getAdvice())
+                                                .results())
+                        .map(OperatorCommands::commandLine)
+                        .distinct()
+                        .sorted()
+                        .toList();
+        return commands.stream().anyMatch(this::runOnCluster);
+    }
+
+    private static String commandLine(MatchResult advice) {
+        var line = advice.group(1);
+        return line.startsWith("topic salvage") ? line + " --execute" : line;
+    }
+
+    private boolean runOnCluster(String line) {
+        return cluster.view()
+                .map(view -> run(line + " --bootstrap " + view.source().address()))
+                .orElse(false);
+    }
+
+    private boolean run(String line) {
+        var result = CliRunResult.of(line);
+        if (result.exitCode() != 0 && (result.out() + result.err()).contains("--yes")) {
+            result = CliRunResult.of(line + " --yes");
+        }
+        var output =
+                (result.exitCode() == 0 ? result.out() : result.err()).strip().lines().toList();
+        events.accept(
+                "weir %s: exit code %d: %s"
+                        .formatted(
+                                line, result.exitCode(), output.isEmpty() ? "" : output.getLast()));
+        return result.exitCode() == 0;
+    }
+}

@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.mistakes;
+
+import com.google.protobuf.ByteString;
+
+import dev.weir.api.v1.Acks;
+import dev.weir.api.v1.AdminServiceGrpc;
+import dev.weir.api.v1.AlterConfigsRequest;
+import dev.weir.api.v1.AppendRequest;
+import dev.weir.api.v1.CreateTopicRequest;
+import dev.weir.api.v1.NewRecord;
+import dev.weir.api.v1.Output;
+import dev.weir.api.v1.PartitionDescription;
+import dev.weir.api.v1.ProduceServiceGrpc;
+import dev.weir.api.v1.RecordSet;
+import dev.weir.api.v1.TopicRef;
+import dev.weir.api.v1.TransactRequest;
+import dev.weir.api.v1.TransactResponse;
+import dev.weir.api.v1.TransactionAbort;
+import dev.weir.api.v1.TransactionCommit;
+import dev.weir.api.v1.TransactionServiceGrpc;
+import dev.weir.api.v1.TransactionStart;
+
+import io.grpc.Channel;
+import io.grpc.stub.StreamObserver;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/// Writes records with unique values, and remembers those that the cluster must keep. It skips
+/// partitions that cannot take writes. Not thread-safe.
+final class Workload {
+    static final String PLAIN = "plain";
+    static final String COMPACTED = "compacted";
+    static final String TRANSACTIONAL = "transactional";
+
+    private static final Map<String, String> FAST_COMPACTION =
+            Map.of(
+                    "cleanup.policy", "compact",
+                    "segment.ms", "100",
+                    "max.compaction.lag.ms", "100",
+                    "delete.retention.ms", "100");
+
+    private final MistakeCluster cluster;
+    private final MistakePlan plan;
+    private final Map<String, String> expected = new LinkedHashMap<>();
+
+    /// The id of the last value that was sent for each key of the compacted topic.
+    private final Map<String, String> latestByKey = new LinkedHashMap<>();
+
+    private final List<String> keysToDelete = new ArrayList<>();
+    private int nextNumber;
+    private String updatedKey = "updated";
+
+    Workload(MistakeCluster cluster, MistakePlan plan) {
+        this.cluster = cluster;
+        this.plan = plan;
+    }
+
+    /// Returns the id of a record, which is its value without the padding.
+    static String idOf(byte[] value) {
+        return new String(value, StandardCharsets.ISO_8859_1).stripTrailing();
+    }
+
+    List<String> topics() {
+        return plan.hasTransactions()
+                ? List.of(PLAIN, COMPACTED, TRANSACTIONAL)
+                : List.of(PLAIN, COMPACTED);
+    }
+
+    /// Returns the partition, as `topic-N`, of each acknowledged record by its id. It omits records
+    /// that a later write of their key may have replaced.
+    Map<String, String> expected() {
+        return expected;
+    }
+
+    /// Creates the topics that do not exist, as an application does when it finds them missing.
+    ///
+    /// @return whether all topics existed already
+    boolean createMissingTopics() {
+        var view = cluster.view().orElse(null);
+        if (view == null) {
+            return false;
+        }
+        var missing = topics().stream().filter(topic -> view.partitions(topic).isEmpty()).toList();
+        if (missing.isEmpty()) {
+            return true;
+        }
+        // A reassignment rightly deletes a replica that a step may just have counted as a copy.
+        var noBalancing =
+                AlterConfigsRequest.newBuilder().putSet("replica.balance.on.join.enable", "false");
+        noBalancing.getScopeBuilder().setCluster(true);
+        if (cluster.alterConfigs(noBalancing.build())) {
+            for (var topic : missing) {
+                var request =
+                        CreateTopicRequest.newBuilder()
+                                .setName(topic)
+                                .setPartitions(topic.equals(PLAIN) ? 3 : 1)
+                                .setReplicationFactor(plan.replicationFactor())
+                                .putAllConfigs(topic.equals(COMPACTED) ? FAST_COMPACTION : Map.of())
+                                .build();
+                var _ =
+                        MistakeCluster.call(
+                                view.source(),
+                                channel ->
+                                        AdminServiceGrpc.newBlockingStub(channel)
+                                                .createTopic(request));
+            }
+            var _ = cluster.settle();
+        }
+        return false;
+    }
+
+    /// Writes to every partition.
+    void writeRound() {
+        cluster.view()
+                .ifPresent(
+                        view -> {
+                            for (var partition : view.partitions(TRANSACTIONAL)) {
+                                transact(partition);
+                            }
+                            for (var partition : view.partitions(COMPACTED)) {
+                                var deleted = "deleted-" + nextNumber;
+                                keysToDelete.add(deleted);
+                                var _ =
+                                        put(partition, deleted)
+                                                && put(partition, "kept-" + nextNumber)
+                                                && update(partition);
+                            }
+                            writePlain(view, 0);
+                        });
+    }
+
+    /// Writes one record to each partition of the plain topic.
+    void writePlain(MistakeCluster.View view, int paddingBytes) {
+        for (var partition : view.partitions(PLAIN)) {
+            var id = nextId();
+            if (append(PLAIN, partition, record(id + " ".repeat(paddingBytes)))) {
+                expected.put(id, PLAIN + "-" + partition.getPartition());
+            }
+        }
+    }
+
+    /// Writes a tombstone for one key of each round so far.
+    ///
+    /// @return the keys whose tombstones were acknowledged
+    List<String> deleteKeys(PartitionDescription partition) {
+        var deleted = new ArrayList<String>();
+        for (var key : keysToDelete) {
+            expected.remove(latestByKey.remove(key));
+            if (!append(
+                    COMPACTED,
+                    partition,
+                    NewRecord.newBuilder().setKey(ByteString.copyFromUtf8(key)))) {
+                break;
+            }
+            deleted.add(key);
+        }
+        keysToDelete.removeAll(deleted);
+        return deleted;
+    }
+
+    /// Replaces the value of a key, and returns whether that was acknowledged.
+    boolean update(PartitionDescription partition) {
+        boolean isAcknowledged = put(partition, updatedKey);
+        if (!isAcknowledged) {
+            // The write could still take effect after a later one.
+            updatedKey = "updated-" + nextNumber;
+        }
+        return isAcknowledged;
+    }
+
+    private boolean put(PartitionDescription partition, String key) {
+        var id = nextId();
+        expected.remove(latestByKey.put(key, id));
+        boolean isAcknowledged =
+                append(COMPACTED, partition, record(id).setKey(ByteString.copyFromUtf8(key)));
+        if (isAcknowledged) {
+            expected.put(id, COMPACTED + "-" + partition.getPartition());
+        }
+        return isAcknowledged;
+    }
+
+    private boolean isWritable(PartitionDescription partition) {
+        return partition.hasLeader()
+                && cluster.machines(partition.getIsrList()).stream().allMatch(Machine::isReady)
+                && partition.getIsrCount() > plan.replicationFactor() / 2;
+    }
+
+    private boolean append(String topic, PartitionDescription partition, NewRecord.Builder record) {
+        var request =
+                AppendRequest.newBuilder()
+                        .setTopic(TopicRef.newBuilder().setName(topic))
+                        .setPartition(partition.getPartition())
+                        .setAcks(Acks.ACKS_ALL)
+                        .setRecords(RecordSet.newBuilder().addRecords(record))
+                        .build();
+        return isWritable(partition)
+                && MistakeCluster.call(
+                                cluster.machine(partition.getLeader()),
+                                channel ->
+                                        ProduceServiceGrpc.newBlockingStub(channel).append(request))
+                        .isPresent();
+    }
+
+    /// Aborts one transaction and commits another.
+    private void transact(PartitionDescription partition) {
+        if (!isWritable(partition)) {
+            return;
+        }
+        var id = nextId();
+        var requests =
+                List.of(
+                        TransactRequest.newBuilder()
+                                .setStart(
+                                        TransactionStart.newBuilder()
+                                                .setTransactionalId("writer")
+                                                .setTimeoutMs(5_000)),
+                        write(partition, nextId()),
+                        TransactRequest.newBuilder()
+                                .setAbort(TransactionAbort.getDefaultInstance()),
+                        write(partition, id),
+                        TransactRequest.newBuilder()
+                                .setCommit(TransactionCommit.getDefaultInstance()));
+        if (MistakeCluster.call(
+                        cluster.machine(partition.getLeader()),
+                        channel -> commits(channel, requests))
+                .orElse(false)) {
+            expected.put(id, TRANSACTIONAL + "-" + partition.getPartition());
+        }
+    }
+
+    private static TransactRequest.Builder write(PartitionDescription partition, String id) {
+        return TransactRequest.newBuilder()
+                .setWrite(
+                        Output.newBuilder()
+                                .setTopic(TopicRef.newBuilder().setName(TRANSACTIONAL))
+                                .setPartition(partition.getPartition())
+                                .setRecords(RecordSet.newBuilder().addRecords(record(id))));
+    }
+
+    /// Returns whether the second of two transactions was committed.
+    private static boolean commits(Channel channel, List<TransactRequest.Builder> requests) {
+        var committed = new CompletableFuture<Boolean>();
+        var stream =
+                TransactionServiceGrpc.newStub(channel)
+                        .transact(
+                                new StreamObserver<>() {
+                                    private int ended;
+
+                                    @Override
+                                    public void onNext(TransactResponse response) {
+                                        if (response.hasEnded() && ++ended == 2) {
+                                            committed.complete(response.getEnded().getCommitted());
+                                        }
+                                    }
+
+                                    @Override
+                                    public void onError(Throwable error) {
+                                        committed.complete(false);
+                                    }
+
+                                    @Override
+                                    public void onCompleted() {
+                                        committed.complete(false);
+                                    }
+                                });
+        requests.forEach(request -> stream.onNext(request.build()));
+        boolean isCommitted = committed.join();
+        stream.onCompleted();
+        return isCommitted;
+    }
+
+    private String nextId() {
+        return "record-" + nextNumber++;
+    }
+
+    private static NewRecord.Builder record(String value) {
+        return NewRecord.newBuilder().setValue(ByteString.copyFromUtf8(value));
+    }
+}
