@@ -251,7 +251,8 @@ final class NodeMetadataAccess implements AutoCloseable {
     Optional<String> startBlocker() {
         return tlsMonitor
                 .failure()
-.or(this::roleBlocker).or(source::timelineMismatch)
+                .or(this::roleBlocker)
+                .or(source::timelineMismatch)
                 .or(() -> quorum().flatMap(this::admissionBlocker));
     }
 
