@@ -24,8 +24,8 @@ import java.util.Collections;
 import java.util.List;
 
 /// Tests the console's reassignments page and dialogs in a real browser, and what health reports
-/// meanwhile. The cluster has the voter node 1 and the observers 2 and 3. Each test continues with
-/// the state that the previous one left.
+/// meanwhile. The cluster has the nodes 1 to 3. Each test continues with the state that the
+/// previous one left.
 @Tag("console")
 @ResourceLock("browser")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -43,6 +43,8 @@ class ConsoleReassignmentsIT {
         console.cluster().addBroker(2);
         console.cluster().addBroker(3);
         console.cluster().awaitServing(console.client());
+        // Three nodes with fewer than three voters are degraded.
+        setVoters("1,2,3");
         console.createTopic("orders", PARTITIONS);
         for (int partition = 0; partition < PARTITIONS; partition++) {
             var record =
@@ -54,6 +56,10 @@ class ConsoleReassignmentsIT {
     @AfterAll
     static void stop() {
         console.close();
+    }
+
+    private static void setVoters(String nodeIds) {
+        console.cluster().run("cluster", "voters", nodeIds).assertSucceeded();
     }
 
     private static List<List<Integer>> replicas() {
@@ -202,6 +208,8 @@ class ConsoleReassignmentsIT {
     @Test
     @Order(4)
     void cancelsDecommissionAndBalancesTheEmptiedNode() {
+        // The remaining tests decommission an observer, which needs no successor as a voter.
+        setVoters("1");
         console.load("nodes");
         startDecommissionOfNode3();
         page.awaitText("It has no replicas left");

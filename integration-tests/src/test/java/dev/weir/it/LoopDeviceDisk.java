@@ -17,7 +17,7 @@ import java.nio.file.Path;
 final class LoopDeviceDisk implements AutoCloseable {
 
     /// The free space that [#fill] leaves: so little that a node rejects records, but enough that
-    /// it does not halt.
+    /// it keeps voting.
     private static final long REMAINING_BYTES = 50L << 20;
 
     /// Calls the `EXT4_IOC_SHUTDOWN` ioctl without flushing the journal. The file system then fails
