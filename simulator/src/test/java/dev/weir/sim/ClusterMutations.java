@@ -17,16 +17,15 @@ final class ClusterMutations {
                                     "a replica with a torn tail leads without a comparison",
                                     "A1 B1 H",
                                     "LogComparison",
-                                    "Math.min(2, memberCount)",
-                                    "1")
+                                    "torn.size() < 2",
+                                    "torn.size() < 1")
                             .withLikelySeed(6),
                     inController(
                                     "the shorter of two logs is elected",
                                     "A1 B1 H Q",
                                     "LogComparison",
-                                    "BY_LENGTH.compare(end, longestEnd) > 0",
-                                    "longestEnd == UNKNOWN_END || BY_LENGTH.compare(end,"
-                                            + " longestEnd) < 0")
+                                    "Collections.max(ends, BY_LENGTH)",
+                                    "Collections.min(ends, BY_LENGTH)")
                             .withLikelySeed(1),
                     inReplica(
                             "commits unflushed records with durability fsync",

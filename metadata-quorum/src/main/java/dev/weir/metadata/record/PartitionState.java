@@ -190,10 +190,12 @@ public record PartitionState(
     }
 
     /// Returns whether a torn tail of the replica on `nodeId` must be added to [#tornTails] before
-    /// it is truncated. That holds while elections rely on the replica, and there is another member
-    /// to compare it with.
+    /// it is truncated. That holds while elections rely on the replica, and there is another log to
+    /// compare it with.
     public boolean mustRecordTornTail(int nodeId) {
-        return isInIsrOrElr(nodeId) && !tornTails.contains(nodeId) && isr.size() + elr.size() > 1;
+        return isInIsrOrElr(nodeId)
+                && !tornTails.contains(nodeId)
+                && isr.size() + elr.size() + recovering.size() > 1;
     }
 
     /// Returns whether an election may need the log end of the replica on `nodeId`: the partition

@@ -3,10 +3,10 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
-import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -22,16 +22,13 @@ final class LogComparison {
     private static final Comparator<LogEnd> BY_LENGTH =
             Comparator.comparingInt(LogEnd::lastEpoch).thenComparingLong(LogEnd::endOffset);
 
-    /// Sorts below the end of an empty log.
-    private static final LogEnd UNKNOWN_END = new LogEnd(-1, -1);
-
     private LogComparison() {}
 
     /// Elects a leader if waiting for more replicas could not find a better one.
     ///
     /// - Two members with a torn tail have all committed records between them, unless both disks
-    ///   have corrupted the same last record. The only member's torn tail was never acknowledged,
-    ///   as far as any replica can tell. These elections are clean.
+    ///   have corrupted the same last record. The only member is compared with all `recovering`
+    ///   replicas, and none of them may be missing. These elections are clean.
     /// - If the ISR and the ELR are empty, all `recovering` replicas must be live, and the election
     ///   is unclean.
     ///
@@ -42,19 +39,19 @@ final class LogComparison {
         var recovering =
                 PartitionLeaderElector.live(id, partition, partition.recovering(), context);
         int memberCount = partition.isr().size() + partition.elr().size();
-        if (memberCount == 0) {
-            return recovering.equals(partition.recovering())
-                    ? longestLog(id, partition, recovering, context)
-                            .map(node -> PartitionTransitions.electUnclean(partition, node))
-                    : Optional.empty();
-        }
-        if (torn.size() < Math.min(2, memberCount)) {
+        boolean areAllLive =
+                torn.size() == memberCount && recovering.equals(partition.recovering());
+        if (!areAllLive && torn.size() < 2) {
             return Optional.empty();
+        }
+        if (memberCount == 0) {
+            return longestLog(id, recovering, context)
+                    .map(node -> PartitionTransitions.electUnclean(partition, node));
         }
         var candidates = new ArrayList<>(torn);
         candidates.addAll(recovering);
         int min = context.minInsyncReplicas(id.topicId(), partition);
-        return longestLog(id, partition, candidates, context)
+        return longestLog(id, candidates, context)
                 .map(node -> PartitionTransitions.electFromElr(partition, node, min));
     }
 
@@ -65,46 +62,23 @@ final class LogComparison {
     static Optional<PartitionState> electAmongLive(
             TopicIdPartition id, PartitionState partition, DecisionContext context) {
         var live = PartitionLeaderElector.live(id, partition, partition.replicas(), context);
-        return longestLog(id, partition, live, context)
+        return longestLog(id, live, context)
                 .map(node -> PartitionTransitions.electUnclean(partition, node));
     }
 
     /// Returns the first candidate with the longest log, or empty until all have reported.
     private static Optional<Integer> longestLog(
-            TopicIdPartition id,
-            PartitionState partition,
-            List<Integer> candidates,
-            DecisionContext context) {
+            TopicIdPartition id, List<Integer> candidates, DecisionContext context) {
         if (candidates.size() <= 1) {
             return candidates.stream().findFirst();
         }
-        int longest = candidates.getFirst();
-        var longestEnd = UNKNOWN_END;
-        for (int node : candidates) {
-            var reported = reportedEnd(id, node, context);
-            if (reported.isEmpty() && willReport(partition, node, context)) {
-                return Optional.empty();
-            }
-            var end = reported.orElse(UNKNOWN_END);
-            if (BY_LENGTH.compare(end, longestEnd) > 0) {
-                longest = node;
-                longestEnd = end;
-            }
-        }
-        return Optional.of(longest);
-    }
-
-    /// Earlier versions of Weir report only the logs of `recovering` replicas.
-    private static boolean willReport(PartitionState partition, int node, DecisionContext context) {
-        return partition.recovering().contains(node)
-                || context.image()
-                        .brokers()
-                        .broker(node)
-                        .filter(
-                                broker ->
-                                        broker.registration().weirVersionMax()
-                                                >= FeatureLevelSet.RECOVERY_LEVEL)
-                        .isPresent();
+        var ends =
+                candidates.stream()
+                        .flatMap(node -> reportedEnd(id, node, context).stream())
+                        .toList();
+        return ends.size() < candidates.size()
+                ? Optional.empty()
+                : Optional.of(candidates.get(ends.indexOf(Collections.max(ends, BY_LENGTH))));
     }
 
     private static Optional<LogEnd> reportedEnd(

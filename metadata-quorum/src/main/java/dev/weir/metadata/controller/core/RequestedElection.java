@@ -58,8 +58,9 @@ final class RequestedElection {
                 && command.partitions().stream().anyMatch(id -> awaitsLogEnds(id, context))) {
             return ControllerDecision.reject(
                     Code.BUSY,
-                    "the replicas have not reported the ends of their logs yet; retry the"
-                            + " election");
+                    "the replicas have not reported the ends of their logs yet; retry the election."
+                            + " Nodes of an earlier version do not report them, so upgrade or stop"
+                            + " those first");
         }
         return ControllerDecision.accept(records, new CommandResult.LeadersElected(changed));
     }

@@ -86,6 +86,19 @@ class LogComparisonTest {
     }
 
     @Test
+    void onlyMemberWithATornTailWaitsForTheRecoveringReplicas() {
+        var state = offline(List.of(), List.of(1)).toBuilder().recovering(List.of(2)).build();
+        assertThat(target(context(state, 1)).leader()).isEmpty();
+
+        var context = context(state, 1, 2);
+        report(context, 1, 4, 10);
+        report(context, 2, 4, 11);
+
+        assertThat(target(context).leader()).hasValue(2);
+        assertThat(state.toBuilder().tornTails(List.of()).build().mustRecordTornTail(1)).isTrue();
+    }
+
+    @Test
     void leaderThatReportsATornTailIsReplacedAndWaitsInTheElr() {
         var context = context(partition(3, List.of(1, 2), List.of()), 1);
         var faults = new TreeMap<>(Map.of(P0, ReplicaFault.TORN_TAIL));
