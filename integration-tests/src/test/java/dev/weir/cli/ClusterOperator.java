@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -23,6 +24,8 @@ import java.util.stream.Stream;
 /// Administers a [TestCluster] as an operator would: edits the configuration files of its nodes,
 /// and runs `weir` commands. Closing the cluster fails if a node has asked to halt.
 final class ClusterOperator {
+
+    private static final Pattern FINDING_CODE = Pattern.compile("(?m)^  ([A-Z_]+): ");
     private final Path directory;
     private final TestCluster cluster;
     private final UUID clusterId = UUID.randomUUID();
@@ -200,6 +203,19 @@ final class ClusterOperator {
 
     void awaitHealthy() {
         CliRunResult.await(() -> run("cluster health"), out -> out.startsWith("healthy"));
+    }
+
+    /// Waits until the cluster's health has no findings other than those with the given codes.
+    void awaitHealthyExceptFor(String... codes) {
+        CliRunResult.await(
+                () -> run("cluster health"),
+                out ->
+                        out.matches("(?s)(healthy|degraded).*")
+                                && FINDING_CODE
+                                        .matcher(out)
+                                        .results()
+                                        .allMatch(
+                                                found -> List.of(codes).contains(found.group(1))));
     }
 
     /// Waits until any one node may be stopped.

@@ -129,7 +129,9 @@ class DamagedReplicaTest {
         run("cluster reassignments --wait --timeout 30s");
         assertThat(send("key", value)).isEqualTo(35);
         assertThat(keys()).hasSize(35);
-        operator.awaitHealthy();
+        awaitOutput("cluster health", "POSSIBLE_DATA_LOSS");
+        operator.awaitHealthyExceptFor(
+                "POSSIBLE_DATA_LOSS", "RECORDS_QUARANTINED", "TOO_FEW_VOTERS");
     }
 
     @Test

@@ -59,12 +59,12 @@ class TimelineMismatchTest {
         cluster.start(1, 2, 3);
         createTopic("shared", 3);
         produce("shared", "before");
-        operator.awaitHealthy();
+        operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
         var snapshot = copy(operator.dataDir(1));
         createTopic("orders", 3);
         produce("orders", "orphaned");
         produce("shared", "after");
-        operator.awaitHealthy();
+        operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
 
         operator.loseDisk(1);
         Files.move(snapshot, operator.dataDir(1));

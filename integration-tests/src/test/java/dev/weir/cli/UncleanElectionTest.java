@@ -52,7 +52,7 @@ class UncleanElectionTest {
     @Test
     void electionNeedsAConfirmationAndItsLossIsReportedUntilAcknowledged() {
         produce(3);
-        operator.awaitHealthy();
+        operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
         assertThat(operator.run(ELECT).err()).contains("no partition needs an unclean election");
         cluster.stop(3);
         awaitExplanation("in sync 2 of");
@@ -80,6 +80,7 @@ class UncleanElectionTest {
         cluster.stop(1);
         cluster.start(1);
 
+        operator.run("cluster voters 1,2,3").succeeded();
         operator.awaitReady();
         assertThat(operator.run("cluster health").out())
                 .contains("degraded", "POSSIBLE_DATA_LOSS: Partition t-0");
@@ -88,6 +89,9 @@ class UncleanElectionTest {
                 .contains("another epoch");
         var advised = explain().replaceAll("(?s).*'weir (cluster acknowledge-loss[^']*)'.*", "$1");
         operator.runOn(3, advised + " --yes").succeeded();
+        CliRunResult.await(
+                () -> operator.run("cluster health"), out -> out.contains("RECORDS_QUARANTINED"));
+        operator.run("quarantine discard --all --node 2 --yes").succeeded();
         operator.awaitHealthy();
         assertThat(explain()).doesNotContain("POSSIBLE_DATA_LOSS");
         assertThat(operator.run("cluster history").succeeded())
@@ -96,13 +100,13 @@ class UncleanElectionTest {
 
     @Test
     void lostCommitMarkerIsWrittenAgain() {
-        operator.awaitHealthy();
+        operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
         var viaNode1 =
                 ConnectionConfig.of(operator.address(1, Listener.CLIENT).toString())
                         .withRouting(LeaderRouting.VIA_BOOTSTRAP);
         try (var client = WeirClient.connect(viaNode1)) {
             try (var transactions = client.transactions("app")) {
-                operator.awaitHealthy();
+                operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
                 transactions.run(
                         transaction -> {
                             transaction.send(ProducerRecord.of("t", null, new byte[1]));
@@ -136,6 +140,7 @@ class UncleanElectionTest {
         cluster.stopAll();
         cluster.start(1, 2, 3);
 
+        operator.run("cluster voters 1,2,3").succeeded();
         operator.awaitReady();
         assertThat(operator.run("cluster acknowledge-loss").succeeded())
                 .contains("no unacknowledged loss");
