@@ -2,11 +2,9 @@
 package dev.weir.log;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.disk.Disk;
 
 /// Decides which logs of a data directory may use the last free space of its disk.
 ///
-/// Reading the free space can block, so each call instead gets the current [Disk#grownBytes].
 /// Implementations are called on any thread, and must not block.
 public interface DiskAdmission {
 
@@ -14,20 +12,20 @@ public interface DiskAdmission {
     DiskAdmission UNLIMITED =
             new DiskAdmission() {
                 @Override
-                public boolean admitsAppend(TopicIdPartition log, long bytes, long grownBytes) {
+                public boolean admitsAppend(TopicIdPartition log, long bytes) {
                     return true;
                 }
 
                 @Override
-                public boolean admitsPreallocation(long grownBytes) {
+                public boolean admitsPreallocation() {
                     return true;
                 }
             };
 
     /// Returns whether `bytes` may be appended to a log. If not, the append throws
     /// [LogException.DiskFullException].
-    boolean admitsAppend(TopicIdPartition log, long bytes, long grownBytes);
+    boolean admitsAppend(TopicIdPartition log, long bytes);
 
     /// Returns whether a segment may be extended ahead of its appends.
-    boolean admitsPreallocation(long grownBytes);
+    boolean admitsPreallocation();
 }

@@ -732,11 +732,11 @@ public final class LogDirectory implements AutoCloseable {
     }
 
     boolean admitsAppend(TopicIdPartition partition, long bytes) {
-        return admission.admitsAppend(partition, bytes, disk.grownBytes());
+        return admission.admitsAppend(partition, bytes);
     }
 
     private boolean admitsPreallocation() {
-        return admission.admitsPreallocation(disk.grownBytes());
+        return admission.admitsPreallocation();
     }
 
     SegmentCountLimit segmentCount() {

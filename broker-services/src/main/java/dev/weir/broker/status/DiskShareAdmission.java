@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// Applies the [DiskSharePolicy] to each append in one data directory.
@@ -30,9 +31,9 @@ final class DiskShareAdmission implements DiskAdmission {
 
     private final Function<TopicIdPartition, Optional<String>> owners;
     private final Supplier<Map<String, Long>> holdings;
+    private final LongSupplier grownBytes;
 
     private volatile Measurement measurement = new Measurement(new Directory("", 0, 0), 0);
-    private volatile long lastGrownBytes;
 
     /// Null until it is first needed after a measurement.
     @GuardedBy("this")
@@ -40,16 +41,19 @@ final class DiskShareAdmission implements DiskAdmission {
 
     /// @param owners returns the owner of a log, or empty if no limit applies to it
     /// @param holdings returns the size of each owner's logs in the directory, in bytes
+    /// @param grownBytes returns the total growth of the directory's files, without blocking
     DiskShareAdmission(
             Function<TopicIdPartition, Optional<String>> owners,
-            Supplier<Map<String, Long>> holdings) {
+            Supplier<Map<String, Long>> holdings,
+            LongSupplier grownBytes) {
         this.owners = owners;
         this.holdings = holdings;
+        this.grownBytes = grownBytes;
     }
 
-    /// Returns the growth that the latest call reported. Read it before each measurement.
-    long lastGrownBytes() {
-        return lastGrownBytes;
+    /// Returns the growth of the files so far. Read it before each measurement.
+    long grownBytes() {
+        return grownBytes.getAsLong();
     }
 
     /// Replaces the estimate of the free space, unless the measurement has failed.
@@ -61,16 +65,15 @@ final class DiskShareAdmission implements DiskAdmission {
     }
 
     @Override
-    public boolean admitsAppend(TopicIdPartition log, long bytes, long grownBytes) {
-        lastGrownBytes = grownBytes;
-        var disk = estimate(grownBytes);
+    public boolean admitsAppend(TopicIdPartition log, long bytes) {
+        var disk = estimate();
         return !DiskSharePolicy.isNearlyFull(disk)
                 || owners.apply(log).map(owner -> charge(owner, bytes, disk)).orElse(true);
     }
 
     @Override
-    public boolean admitsPreallocation(long grownBytes) {
-        return !DiskSharePolicy.isNearlyFull(estimate(grownBytes));
+    public boolean admitsPreallocation() {
+        return !DiskSharePolicy.isNearlyFull(estimate());
     }
 
     private synchronized boolean charge(String owner, long bytes, Directory disk) {
@@ -83,7 +86,7 @@ final class DiskShareAdmission implements DiskAdmission {
 
     /// Returns the owners whose next append would be rejected.
     synchronized List<String> rejectedOwners() {
-        var disk = estimate(lastGrownBytes);
+        var disk = estimate();
         if (!DiskSharePolicy.isNearlyFull(disk)) {
             return List.of();
         }
@@ -101,9 +104,9 @@ final class DiskShareAdmission implements DiskAdmission {
         return heldBytes;
     }
 
-    private Directory estimate(long grownBytes) {
+    private Directory estimate() {
         var last = measurement;
-        long usedSinceBytes = Math.max(0, grownBytes - last.grownBytes());
+        long usedSinceBytes = Math.max(0, grownBytes() - last.grownBytes());
         var disk = last.disk();
         return new Directory(disk.path(), disk.totalBytes(), disk.freeBytes() - usedSinceBytes);
     }

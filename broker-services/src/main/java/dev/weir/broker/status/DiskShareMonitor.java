@@ -53,7 +53,9 @@ public final class DiskShareMonitor {
             directories.put(
                     id,
                     new DiskShareAdmission(
-                            log -> ownerOf(log, metadata.get()), () -> holdings(id)));
+                            log -> ownerOf(log, metadata.get()),
+                            () -> holdings(id),
+                            () -> partitions.grownBytes(id)));
         }
     }
 
@@ -65,7 +67,7 @@ public final class DiskShareMonitor {
 
     private void measure(DiskSpaceReader reader, StreamTimer timers) {
         var admissions = List.copyOf(directories.values());
-        var grownBytes = admissions.stream().map(DiskShareAdmission::lastGrownBytes).toList();
+        var grownBytes = admissions.stream().map(DiskShareAdmission::grownBytes).toList();
         Consumer<List<NodeReport.Directory>> onMeasured =
                 disks -> {
                     for (int i = 0; i < disks.size(); i++) {

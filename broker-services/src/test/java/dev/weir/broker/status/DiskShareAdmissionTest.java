@@ -25,7 +25,8 @@ class DiskShareAdmissionTest {
     private final DiskShareAdmission admission =
             new DiskShareAdmission(
                     log -> Optional.of(log.equals(LARGE) ? "large" : "small"),
-                    () -> Map.of("large", grownBytes));
+                    () -> Map.of("large", grownBytes),
+                    () -> grownBytes);
 
     @Test
     void rejectsAnOwnerThatFillsTheDiskBeforeTheNextMeasurement() {
@@ -35,8 +36,8 @@ class DiskShareAdmissionTest {
 
         assertThat((EMPTY.freeBytes() - grownBytes) / MIB).isBetween(160L, 165L);
         assertThat(admission.rejectedOwners()).containsExactly("large");
-        assertThat(admission.admitsPreallocation(grownBytes)).isFalse();
-        assertThat(admission.admitsAppend(SMALL, MIB, grownBytes)).isTrue();
+        assertThat(admission.admitsPreallocation()).isFalse();
+        assertThat(admission.admitsAppend(SMALL, MIB)).isTrue();
     }
 
     @Test
@@ -44,16 +45,16 @@ class DiskShareAdmissionTest {
         admission.onMeasured(EMPTY, 0);
         fill();
 
-        admission.onMeasured(new Directory("/data", 0, 0), admission.lastGrownBytes());
-        assertThat(admission.admitsAppend(LARGE, MIB, grownBytes)).isFalse();
+        admission.onMeasured(new Directory("/data", 0, 0), grownBytes);
+        assertThat(admission.admitsAppend(LARGE, MIB)).isFalse();
 
-        admission.onMeasured(EMPTY, admission.lastGrownBytes());
-        assertThat(admission.admitsAppend(LARGE, MIB, grownBytes)).isTrue();
-        assertThat(admission.admitsPreallocation(grownBytes)).isTrue();
+        admission.onMeasured(EMPTY, grownBytes);
+        assertThat(admission.admitsAppend(LARGE, MIB)).isTrue();
+        assertThat(admission.admitsPreallocation()).isTrue();
     }
 
     private void fill() {
-        while (grownBytes < EMPTY.freeBytes() && admission.admitsAppend(LARGE, MIB, grownBytes)) {
+        while (grownBytes < EMPTY.freeBytes() && admission.admitsAppend(LARGE, MIB)) {
             grownBytes += MIB;
         }
     }

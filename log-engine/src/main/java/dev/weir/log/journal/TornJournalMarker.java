@@ -5,13 +5,15 @@ import dev.weir.log.disk.Disk;
 
 import java.nio.file.Path;
 
-/// The empty file `torn-journal`, which records that a replayed journal ended in an invalid frame.
-/// The replay removes the journal, so the file keeps that fact until the controller knows it.
+/// The empty file `torn-journal`, which records that a replayed journal ended in an invalid frame,
+/// or had batches for a last segment that does not exist. The replay removes the journal, so the
+/// file keeps that fact until the controller knows it.
 ///
 /// Not thread-safe: there must be a single writer per directory.
 public final class TornJournalMarker {
 
-    private static final String FILE = "torn-journal";
+    /// The name of the file in its data directory.
+    public static final String FILE = "torn-journal";
 
     private TornJournalMarker() {}
 

@@ -19,6 +19,7 @@ import dev.weir.log.disk.RealDisk;
 import dev.weir.log.disk.ReservedSpaceDisk;
 import dev.weir.log.journal.Journal;
 import dev.weir.log.journal.JournalFile;
+import dev.weir.log.journal.TornJournalMarker;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.mailbox.PeriodicTask;
@@ -103,6 +104,7 @@ public final class DataDirectory implements AutoCloseable {
                     ShutdownStateMarker.FILE,
                     DiskFailureMarker.FILE,
                     DiskFailureMarker.UNVERIFIED_FILE,
+                    TornJournalMarker.FILE,
                     OffsetCheckpoint.HIGH_WATERMARK_FILE,
                     OffsetCheckpoint.RECOVERY_POINT_FILE,
                     JournalFile.NAME,

@@ -182,6 +182,11 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     }
 
     @Override
+    public long grownBytes(UUID directoryId) {
+        return directory.disk().grownBytes();
+    }
+
+    @Override
     public void setAdmission(UUID directoryId, DiskAdmission admission) {
         directory.setAdmission(admission);
     }

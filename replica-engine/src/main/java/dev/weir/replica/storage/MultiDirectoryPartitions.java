@@ -79,6 +79,12 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
     }
 
     @Override
+    public long grownBytes(UUID directoryId) {
+        var directory = directories.get(directoryId);
+        return directory == null ? 0 : directory.grownBytes(directoryId);
+    }
+
+    @Override
     public void setAdmission(UUID directoryId, DiskAdmission admission) {
         var directory = directories.get(directoryId);
         if (directory != null) {

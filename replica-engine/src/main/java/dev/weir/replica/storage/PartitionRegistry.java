@@ -47,4 +47,10 @@ public interface PartitionRegistry {
     /// Sets the rule for the last free space of a data directory. Ignores an unknown directory.
     /// Thread-safe.
     default void setAdmission(UUID directoryId, DiskAdmission admission) {}
+
+    /// Returns [dev.weir.log.disk.Disk#grownBytes] of a data directory, or 0 if it is unknown.
+    /// Thread-safe; does not block.
+    default long grownBytes(UUID directoryId) {
+        return 0;
+    }
 }
