@@ -348,7 +348,7 @@ public final class Admin {
     /// Deletes a quarantine entry, which cannot be undone.
     public void discardQuarantine(String id) {
         var request = DiscardQuarantineRequest.newBuilder().setId(id).build();
-        var _ = mutate(stub -> stub.discardQuarantine(request));
+        mutate(stub -> stub.discardQuarantine(request));
     }
 
     /// Returns the cluster id, the active controller and the registered brokers, from the metadata
