@@ -545,7 +545,7 @@ class DataDirectoryTest {
             directory.onRegistered(3);
             directory.partitions().apply(3, List.of());
             directory.strays().setUncleanEpochs(_ -> OptionalInt.of(5));
-            directory.strays().recordOrigin(METADATA_ID, 3, () -> 3);
+            directory.strays().recordOrigin(TIMELINES, 3);
 
             directory.strays().deleteReassigned(id(0)::equals);
 
