@@ -83,7 +83,9 @@ public final class DiskFailureMarker {
 
     /// Removes the `unproven` marker after the logs have been recovered. Durable on return.
     public static void markVerified(Disk disk, Path directory) {
-        disk.delete(directory.resolve(UNVERIFIED_FILE));
+        if (isUnverified(disk, directory)) {
+            disk.delete(directory.resolve(UNVERIFIED_FILE));
+        }
         disk.syncDirectory(directory);
     }
 

@@ -7,7 +7,6 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.DiskAdmission;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
-import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.log.recovery.TornTailException;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.replica.Partition;
@@ -86,15 +85,16 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private final ConcurrentHashMap<TopicIdPartition, CompletableFuture<Void>> removals =
             new ConcurrentHashMap<>();
 
-    /// The partitions that failed to open because of a temporary shortage of resources, with the
-    /// recovery mode for the retry.
-    private final ConcurrentHashMap<TopicIdPartition, RecoveryMode> pendingRetries =
-            new ConcurrentHashMap<>();
+    /// The partitions that failed to open because of a temporary shortage of resources.
+    private final Set<TopicIdPartition> pendingRetries = ConcurrentHashMap.newKeySet();
 
-    /// The partitions whose logs are corrupt, with their recovery mode. Each is quarantined and
-    /// reopened empty as soon as the metadata shows that other replicas have all committed records.
-    private final ConcurrentHashMap<TopicIdPartition, RecoveryMode> corrupt =
-            new ConcurrentHashMap<>();
+    /// The partitions whose logs are corrupt. Each is quarantined and reopened empty as soon as the
+    /// metadata shows that other replicas have all committed records.
+    private final Set<TopicIdPartition> corrupt = ConcurrentHashMap.newKeySet();
+
+    /// The partitions that still need post-failure recovery, because the directory was unverified
+    /// at startup and their logs have not been opened since.
+    private final Set<TopicIdPartition> unverifiedLogs = ConcurrentHashMap.newKeySet();
 
     /// Offline partitions to open once the metadata has recorded their torn tail.
     private final Set<TopicIdPartition> tornTails = ConcurrentHashMap.newKeySet();
@@ -136,8 +136,9 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     @GuardedBy("applyLock")
     private Set<TopicIdPartition> filesAtStart = Set.of();
 
-    /// Whether any log has failed to open.
-    private volatile boolean hasOpenFailed;
+    /// Whether the directory was unverified at startup and has not been marked verified since.
+    @GuardedBy("applyLock")
+    private boolean awaitsVerification;
 
     /// @param highWatermarks the checkpointed high watermarks
     /// @param onOpened called after each partition is opened
@@ -222,6 +223,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         var unverified = !hasAppliedImage && directory.isUnverified();
         if (!hasAppliedImage) {
             filesAtStart = strays.onDisk();
+            awaitsVerification = unverified;
         }
         hasAppliedImage = true;
         var opened = new ArrayList<CompletableFuture<Activation>>();
@@ -233,10 +235,16 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             }
         }
         opened.forEach(CompletableFuture::join);
+        // Clear the marker before acknowledging any write, because a second post-failure recovery
+        // could drop it.
+        maybeMarkVerified();
         if (unverified) {
-            // Clear the marker before acknowledging any write, because a second post-failure
-            // recovery could drop it.
-            markVerified();
+            if (!unverifiedLogs.isEmpty()) {
+                LOG.warn(
+                        "{} logs could not be recovered after an I/O error or the loss of the"
+                                + " journal; until they are, every start recovers all logs again",
+                        unverifiedLogs.size());
+            }
             opened.forEach(activation -> activation.join().runNow());
         }
     }
@@ -258,20 +266,18 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         return removal != null && !removal.isDone();
     }
 
-    private void markVerified() {
-        if (hasOpenFailed) {
-            LOG.warn(
-                    "Not all logs could be recovered after an I/O error or the loss of the journal;"
-                            + " recovery runs again at the next start");
+    /// Marks the directory verified once the last unverified log has been opened or removed.
+    @GuardedBy("applyLock")
+    private void maybeMarkVerified() {
+        if (!awaitsVerification || !unverifiedLogs.isEmpty()) {
             return;
         }
         try {
             directory.markVerified();
+            awaitsVerification = false;
         } catch (LogException e) {
-            if (directory.failure().isEmpty()) {
-                throw e;
-            }
-            // The directory has failed again, so it is recovered once more after the next restart.
+            // The next image tries again, unless the directory has failed and needs the marker.
+            awaitsVerification = directory.failure().isEmpty();
             context.onLogFailure().accept(e);
         }
     }
@@ -327,8 +333,10 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             open.put(id, lazy(next));
             return Optional.empty();
         }
-        var mode = unverified ? RecoveryMode.KEEP_VALID_PREFIX : RecoveryMode.KEEP_ALL;
-        return Optional.of(() -> openPartition(next, mode));
+        if (unverified) {
+            unverifiedLogs.add(id);
+        }
+        return Optional.of(() -> openPartition(next));
     }
 
     /// Makes the pending requests of a removed replica fail with the new leader as a hint.
@@ -347,6 +355,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         highWatermarks.remove(id);
         pendingRetries.remove(id);
         corrupt.remove(id);
+        unverifiedLogs.remove(id);
         tornTails.remove(id);
         awaitingResignation.remove(id);
         quarantine.allowOpen(id);
@@ -371,7 +380,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     private void open(LazyPartition lazyPartition) {
         var next = lazyPartition.assigned();
-        var opened = openOrOffline(next, RecoveryMode.KEEP_ALL);
+        var opened = openOrOffline(next);
         start(next, opened, () -> {});
         lazyPartition.onOpened(opened, () -> replace(lazyPartition, opened));
         onOpened.run();
@@ -419,17 +428,17 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         return open.values().stream().anyMatch(OfflinePartition.class::isInstance);
     }
 
-    private Activation openPartition(ReplicaAssignmentChange.Assigned next, RecoveryMode mode) {
-        var opened = openOrOffline(next, mode);
+    private Activation openPartition(ReplicaAssignmentChange.Assigned next) {
+        var opened = openOrOffline(next);
         return () -> {
             start(next, opened, () -> publish(next.id(), opened));
             onOpened.run();
         };
     }
 
-    private Partition openOrOffline(ReplicaAssignmentChange.Assigned next, RecoveryMode mode) {
+    private Partition openOrOffline(ReplicaAssignmentChange.Assigned next) {
         if (isBeingRemoved(next.id())) {
-            pendingRetries.put(next.id(), mode);
+            pendingRetries.add(next.id());
             return new OfflinePartition(
                     next.id(),
                     next.assignment(),
@@ -440,10 +449,11 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             partition =
                     quarantine.open(
                             next,
-                            next.recoveryMode(mode == RecoveryMode.KEEP_VALID_PREFIX),
+                            next.recoveryMode(unverifiedLogs.contains(next.id())),
                             lastHighWatermark(next.id()));
             pendingRetries.remove(next.id());
             corrupt.remove(next.id());
+            unverifiedLogs.remove(next.id());
         } catch (TornTailException e) {
             LOG.atInfo()
                     .addKeyValue("partition", next.id())
@@ -464,18 +474,17 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
                     .log("Failed to open the partition's log; the replica is offline");
             if (e instanceof LogException.ResourcesExhaustedException
                     || e instanceof LogException.DiskFullException) {
-                pendingRetries.put(next.id(), mode);
+                pendingRetries.add(next.id());
             } else {
                 pendingRetries.remove(next.id());
             }
             boolean isLost = QuarantinePolicy.isCorruption(e);
             if (isLost) {
-                corrupt.put(next.id(), mode);
+                corrupt.add(next.id());
             }
             if (e instanceof LogException failure) {
                 context.onLogFailure().accept(failure);
             }
-            hasOpenFailed = true;
             partition =
                     new OfflinePartition(
                             next.id(),
@@ -504,12 +513,13 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             return;
         }
         try {
-            for (var entry : Map.copyOf(pendingRetries).entrySet()) {
-                var next = assigned.get(entry.getKey());
+            for (var id : List.copyOf(pendingRetries)) {
+                var next = assigned.get(id);
                 if (next != null) {
-                    openPartition(next, entry.getValue()).runNow();
+                    openPartition(next).runNow();
                 }
             }
+            maybeMarkVerified();
         } finally {
             applyLock.unlock();
         }
@@ -538,7 +548,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     /// Call it from `closeLog`.
     void markLost(TopicIdPartition id) {
         if (open.get(id) instanceof OfflinePartition offline) {
-            corrupt.put(id, RecoveryMode.KEEP_ALL);
+            corrupt.add(id);
             publish(
                     id,
                     new OfflinePartition(id, offline.assignment(), offline.reason(), Fault.LOST));
@@ -581,23 +591,32 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             if (next != null && open.get(id) instanceof OfflinePartition) {
                 awaitingResignation.add(id);
                 maybeReopen(next).ifPresent(opening -> opening.get().runNow());
+                maybeMarkVerified();
             }
         } finally {
             applyLock.unlock();
         }
     }
 
+    /// Returns the work that opens an offline partition, if the metadata has ended its wait.
     @GuardedBy("applyLock")
     private Optional<Supplier<Activation>> maybeReopen(ReplicaAssignmentChange.Assigned next) {
-        var mode = corrupt.get(next.id());
+        var id = next.id();
         int nodeId = context.identity().nodeId();
-        return (next.assignment().leaderId() != nodeId && awaitingResignation.remove(next.id()))
-                        || (!next.mustReportTornTail() && tornTails.remove(next.id()))
-                        || (mode != null
-                                && QuarantinePolicy.mayQuarantine(next.assignment(), nodeId))
-                ? Optional.of(
-                        () -> openPartition(next, mode == null ? RecoveryMode.KEEP_ALL : mode))
-                : Optional.empty();
+        boolean hasResigned =
+                awaitingResignation.contains(id) && next.assignment().leaderId() != nodeId;
+        boolean isTornTailRecorded = tornTails.contains(id) && !next.mustReportTornTail();
+        boolean mayReplace =
+                corrupt.contains(id) && QuarantinePolicy.mayQuarantine(next.assignment(), nodeId);
+        if (!hasResigned && !isTornTailRecorded && !mayReplace) {
+            return Optional.empty();
+        }
+        if (hasResigned) {
+            awaitingResignation.remove(id);
+        }
+        // If the tail still has to be reported, the open fails and adds the partition again.
+        tornTails.remove(id);
+        return Optional.of(() -> openPartition(next));
     }
 
     /// Runs an action while no metadata is being applied, and returns the partition's current

@@ -19,22 +19,27 @@ import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
 import dev.weir.log.checkpoint.ShutdownStateMarker;
+import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionDependencies;
+import dev.weir.replica.ReplicaSalvage;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
 import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.TestBatches;
 import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 import java.nio.file.Path;
@@ -248,6 +253,69 @@ class FailedDirectoryTest {
             assertThat(partition(directory, 0).status().logEndOffset()).isEqualTo(2);
             assertThat(disk.exists(PATH.resolve(DiskFailureMarker.UNVERIFIED_FILE))).isFalse();
         }
+    }
+
+    @Test
+    void becomesVerifiedWhenARetryOpensTheLastLog() {
+        try (var directory = reopenAfterClearingFailure()) {
+            disk.limitTo(0);
+            directory.partitions().apply(3, assigned(3, 1, List.of(1)));
+            assertThat(directory.logs().isUnverified()).isTrue();
+
+            disk.limitTo(Long.MAX_VALUE);
+            ((DirectoryPartitionRegistry) directory.partitions()).reopen();
+
+            await().until(() -> !directory.logs().isUnverified());
+            assertThat(partition(directory, 0).status().logEndOffset()).isEqualTo(2);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void becomesVerifiedWhenTheLastLostLogIsSalvagedOrRemoved(boolean isSalvageLast) {
+        var removed = new TopicIdPartition(TOPIC, 1);
+        var salvaged = new TopicIdPartition(TOPIC, 2);
+        try (var directory = reopenAfterClearingFailure()) {
+            for (var id : List.of(removed, salvaged)) {
+                disk.list(PATH.resolve(id.directoryName())).stream()
+                        .filter(file -> file.toString().endsWith(".log"))
+                        .forEach(disk::delete);
+            }
+            var partitions = directory.partitions();
+            partitions.apply(3, leaderless(3));
+            Runnable remove =
+                    () ->
+                            partitions.apply(
+                                    4, List.of(new ReplicaAssignmentChange.Removed(removed)));
+            Runnable salvage = () -> salvage(partitions.salvage(salvaged).orElseThrow());
+
+            (isSalvageLast ? remove : salvage).run();
+            assertThat(directory.logs().isUnverified()).isTrue();
+            (isSalvageLast ? salvage : remove).run();
+        }
+        try (var restarted = open()) {
+            assertThat(restarted.startupState().unverified()).isFalse();
+        }
+    }
+
+    private static List<ReplicaAssignmentChange> leaderless(int partitions) {
+        return assigned(partitions, 1, List.of(1)).stream()
+                .map(ReplicaAssignmentChange.Assigned.class::cast)
+                .<ReplicaAssignmentChange>map(
+                        it ->
+                                new ReplicaAssignmentChange.Assigned(
+                                        it.id(),
+                                        AssignmentBuilder.from(it.assignment())
+                                                .leader(PartitionAssignment.NO_LEADER)
+                                                .build(),
+                                        it.config(),
+                                        it.logConfig()))
+                .toList();
+    }
+
+    private static void salvage(ReplicaSalvage replica) {
+        var source = new SalvagePlan.Source(1, true, true, replica.scan().join().logs().getFirst());
+        replica.rebuild(1, SalvagePlan.of(List.of(source)).orElseThrow(), _ -> replica).join();
     }
 
     @Test
