@@ -545,10 +545,12 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /// Returns the offset, exclusive, below which this log, or the one that it was copied from, may
-    /// have removed tombstones. The log has no record that a tombstone below this offset deletes.
+    /// have removed tombstones. The log has no record that a tombstone below this offset deletes,
+    /// unless a salvage has set the offset; see [dev.weir.log.salvage.LogRebuilder].
     ///
     /// The offset is durable, and visible here, before a read can miss a tombstone. It exceeds the
-    /// log end offset while the log is being copied. Only a reset lowers it. Thread-safe.
+    /// log end offset while the log is being copied, and after a salvage. Only a reset lowers it.
+    /// Thread-safe.
     public long purgeOffset() {
         return log.compactionFile().purgeOffset();
     }

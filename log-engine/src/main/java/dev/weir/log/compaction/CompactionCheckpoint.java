@@ -121,7 +121,7 @@ public final class CompactionCheckpoint {
         return state.purgeOffset();
     }
 
-    /// Replaces the purge offset of a log that a reset has emptied. Durable on return.
+    /// Replaces the purge offset of a log that has no segments yet. Durable on return.
     public void resetPurgeOffset(long offset) {
         lock.lock();
         try {

@@ -3,6 +3,7 @@ package dev.weir.log.salvage;
 
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
+import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.TransactionOutcomes;
 import dev.weir.log.segment.PartitionFiles;
@@ -35,6 +36,10 @@ import java.util.function.Consumer;
 ///
 /// The batches of a transaction whose marker may be among the lost offsets are dropped too (see
 /// [TransactionOutcomes]). Otherwise the producer's next marker could commit aborted records.
+///
+/// A replica that took no part in the salvage may have the lost records, although its leader epochs
+/// match the new log's. The new log therefore gets a purge offset above its end offset, which no
+/// such replica reaches, so that each of them has to copy it.
 ///
 /// Not thread-safe. All methods block on disk I/O.
 public final class LogRebuilder {
@@ -90,6 +95,8 @@ public final class LogRebuilder {
         staging.create();
         try {
             staging.writeLogStart(plan.startOffset());
+            new CompactionCheckpoint(staging, plan.endOffset())
+                    .resetPurgeOffset(plan.endOffset() + 1);
             if (!plan.lostRanges().isEmpty() || plan.skippedOffsets() > 0) {
                 findOutcomes();
             }

@@ -9,6 +9,9 @@ package dev.weir.replica.core;
 /// below that offset deletes. A leader with a higher offset may lack a tombstone that the copy
 /// needs, and one with a lower offset may have records that the copy's own offset rules out.
 ///
+/// The same rule resets a log from before a salvage, which may have records that the salvaged log
+/// lacks: that log starts with a purge offset above its end.
+///
 /// Transaction markers need no such rule. Compaction removes a marker only if the producer's next
 /// one has the same outcome; see `RedundantMarkers`.
 final class RecopyPolicy {

@@ -16,9 +16,6 @@ sealed interface DeletionEvidence {
     /// compaction removed, because no unclean epoch began after the log last matched a leader's.
     record HeldByLeader(int reconciledEpoch, int uncleanEpoch) implements DeletionEvidence {}
 
-    /// The leader has compared the leader epochs of both logs, and its own contains this one.
-    record PrefixOfLeader() implements DeletionEvidence {}
-
     /// The metadata that assigned the replica has since deleted its topic.
     record TopicDeleted() implements DeletionEvidence {}
 

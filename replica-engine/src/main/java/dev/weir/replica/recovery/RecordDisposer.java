@@ -47,7 +47,8 @@ public final class RecordDisposer {
     }
 
     /// Empties a follower's log and restarts it at the leader's log start offset; see
-    /// [PartitionLog#resetTo].
+    /// [PartitionLog#resetTo]. Matching leader epochs are no evidence that the leader has the
+    /// records, because a salvage keeps the epochs of the offsets that it loses.
     public static void reset(
             PartitionLog log,
             ReplicaMessage.Reset reset,
@@ -56,10 +57,7 @@ public final class RecordDisposer {
             int uncleanEpoch,
             long nowMs) {
         if (hasRecordsFrom(log, log.logStartOffset())) {
-            var evidence =
-                    reset.isRecopy()
-                            ? Optional.<DeletionEvidence>of(new DeletionEvidence.PrefixOfLeader())
-                            : DeletionEvidence.forReplacedLog(log.reconciledEpoch(), uncleanEpoch);
+            var evidence = DeletionEvidence.forReplacedLog(log.reconciledEpoch(), uncleanEpoch);
             quarantineUnless(evidence, log, log.logStartOffset(), nowMs);
         }
         log.resetTo(reset.logStart(), history, states, reset.purgeOffset());

@@ -20,8 +20,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /// Moves corrupt logs aside (quarantines them) and replaces them with empty logs that are refilled
-/// by replication from the leader. The quarantined files are kept until the refill is complete,
-/// because the leader may turn out to have lost the same records.
+/// by replication from the leader. The quarantined files are kept at least until the refill is
+/// complete, because the leader may turn out to have lost the same records. If they missed an
+/// unclean election or were replaced by a salvage, they stay until an operator discards them.
 ///
 /// Thread-safe.
 final class QuarantineManager {

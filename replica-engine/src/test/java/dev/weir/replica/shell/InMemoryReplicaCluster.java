@@ -67,6 +67,11 @@ public final class InMemoryReplicaCluster {
     Durability durability = Durability.FSYNC;
     public int leaderId;
     int leaderEpoch;
+    int uncleanEpoch;
+
+    /// The number of replicas, counted from the highest node id, that a reassignment is adding.
+    int addedReplicas;
+
     public int partitionEpoch;
     DeletionBoundary deletion = DeletionBoundary.NONE;
     public List<Integer> isr = new ArrayList<>();
@@ -156,6 +161,8 @@ public final class InMemoryReplicaCluster {
         var replicas = nodes.values().stream().map(InMemoryReplicaNode::assigned).toList();
         var assignment =
                 AssignmentBuilder.of(replicas)
+                        .replicationFactor(replicas.size() - addedReplicas)
+                        .uncleanEpoch(uncleanEpoch)
                         .leader(leaderId)
                         .epochs(leaderEpoch, partitionEpoch)
                         .isr(isr)

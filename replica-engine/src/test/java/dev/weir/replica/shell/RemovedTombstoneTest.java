@@ -15,6 +15,8 @@ import dev.weir.replica.core.ReplicationLane;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests that a deleted key does not survive on node 3 if the leader has removed its tombstone. The
 /// key's record is in the first segment of the log, and the tombstone in a later one.
@@ -98,6 +100,36 @@ class RemovedTombstoneTest {
                 .doesNotContain("secret")
                 .isEqualTo(cluster.leader().records());
         assertThat(cluster.node(3).log.purgeOffset()).isEqualTo(tombstoneOffset + 1);
+        assertThat(cluster.node(3).directory.quarantine().list()).isEmpty();
+    }
+
+    /// Lets the leader decide on two passes, which are enough to remove the tombstone. A pass is
+    /// due once the log has doubled.
+    private void cleanLeader() {
+        for (int pass = 0; pass < 2; pass++) {
+            fill(keys + 20);
+            cluster.leader().partition.clean();
+            cluster.settle();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void leaderKeepsTombstonesUntilAReplacedOrAddedReplicaIsInSync(int addedReplicas) {
+        cluster.addedReplicas = addedReplicas;
+        startCopy();
+        cluster.delivered.clear();
+
+        cleanLeader();
+
+        assertThat(cluster.leader().records()).doesNotContain("secret");
+        assertThat(cluster.leader().log.purgeOffset()).isZero();
+        cluster.heal();
+        cluster.advanceTime(3_000);
+        assertThat(cluster.isr).contains(3);
+        assertThat(cluster.delivered).noneMatch(ReplicaMessage.Reset.class::isInstance);
+        cleanLeader();
+        assertThat(cluster.leader().log.purgeOffset()).isEqualTo(tombstoneOffset + 1);
     }
 
     @Test
@@ -122,8 +154,10 @@ class RemovedTombstoneTest {
         assertCopyCompletesWithoutTheKey();
     }
 
-    @Test
-    void copyStartsAgainIfItsLeaderRemovesTheTombstoneMeanwhile() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void copyStartsAgainIfItsLeaderRemovesTheTombstoneMeanwhile(boolean hadUncleanElection) {
+        cluster.uncleanEpoch = hadUncleanElection ? cluster.leaderEpoch + 1 : 0;
         startCopy();
         assertThat(cluster.node(3).records()).contains("secret");
 
