@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class VoterSuspension {
     private static final Logger LOG = LoggerFactory.getLogger(VoterSuspension.class);
 
-    /// The minimum time between two starts of the member, in case each one fails again.
+    /// The minimum time between two attempts to start the member, in case each one fails again.
     private static final long RESUME_INTERVAL_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final Path directory;
@@ -38,7 +38,7 @@ final class VoterSuspension {
 
     /// Returns the halt callback for one member. It turns a failure for lack of space into a
     /// request, and ignores the failures that follow from it. Any other cause among those occurs
-    /// again in the next member.
+    /// again in the next member, except for a failed flush, which therefore always halts.
     ///
     /// @param onRequest must not block
     HaltCallback intercept(HaltCallback halt, Runnable onRequest) {
@@ -48,7 +48,7 @@ final class VoterSuspension {
                 LOG.warn("The quorum member has run out of disk space: {}", String.valueOf(cause));
                 isRequested.set(true);
                 onRequest.run();
-            } else if (hasRunOutOfSpace.get()) {
+            } else if (hasRunOutOfSpace.get() && !DiskShortage.isFailedFlush(cause)) {
                 LOG.debug(
                         "Ignoring a failure of a member that is being suspended: {}",
                         reason,
@@ -57,6 +57,11 @@ final class VoterSuspension {
                 halt.halt(reason, cause);
             }
         };
+    }
+
+    /// Returns whether [#takeRequest] would return true.
+    boolean isRequested() {
+        return isRequested.get();
     }
 
     /// Returns whether a member has run out of space since the last call.
@@ -82,11 +87,15 @@ final class VoterSuspension {
         return System.nanoTime() - resumeAtNs >= 0;
     }
 
+    /// Postpones the next attempt, whether or not this one succeeds.
+    void onResumeAttempt() {
+        resumeAtNs = System.nanoTime() + RESUME_INTERVAL_NS;
+    }
+
     /// Records that a member has started.
     void end() {
         if (isActive) {
             isActive = false;
-            resumeAtNs = System.nanoTime() + RESUME_INTERVAL_NS;
             LOG.info("The metadata disk has space again, so this node resumes voting");
         }
     }

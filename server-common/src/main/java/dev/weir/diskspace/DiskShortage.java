@@ -4,6 +4,7 @@ package dev.weir.diskspace;
 import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -27,15 +28,27 @@ public final class DiskShortage {
     /// Returns whether a shortage is the root cause of `failure`. A failed flush never counts,
     /// because the kernel has then discarded writes that had succeeded.
     public static boolean isCauseOf(@Nullable Throwable failure) {
+        return rootCause(failure) instanceof IOException error
+                && MESSAGES.stream().anyMatch(String.valueOf(error.getMessage())::contains)
+                && !isFailedFlush(error);
+    }
+
+    /// Returns whether the root cause of `failure` is an error that the kernel reported for a
+    /// flush.
+    public static boolean isFailedFlush(@Nullable Throwable failure) {
+        return rootCause(failure) instanceof IOException error
+                && !(error instanceof ClosedChannelException)
+                && Arrays.stream(error.getStackTrace())
+                        .filter(frame -> "java.base".equals(frame.getModuleName()))
+                        .anyMatch(frame -> FLUSH_METHODS.contains(frame.getMethodName()));
+    }
+
+    private static @Nullable Throwable rootCause(@Nullable Throwable failure) {
         var root = failure;
         for (int i = 0; i < MAX_CAUSES && root != null && root.getCause() != null; i++) {
             root = root.getCause();
         }
-        return root instanceof IOException error
-                && MESSAGES.stream().anyMatch(String.valueOf(error.getMessage())::contains)
-                && Arrays.stream(error.getStackTrace())
-                        .filter(frame -> "java.base".equals(frame.getModuleName()))
-                        .noneMatch(frame -> FLUSH_METHODS.contains(frame.getMethodName()));
+        return root;
     }
 
     /// Returns the error for an operation that is not attempted because it would run out of space.

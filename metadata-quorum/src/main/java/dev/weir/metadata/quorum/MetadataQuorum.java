@@ -91,7 +91,6 @@ public final class MetadataQuorum implements AutoCloseable {
         // Read before the log starts, because entries applied afterwards could exceed the log end
         // that is checked below.
         var appliedOffset = history.latestOffset();
-        MicrometerMetricRegistries.route(directory.identity().peerId(), config.meters());
         try {
             gate =
                     new VoterAdmissionGate(
@@ -100,6 +99,12 @@ public final class MetadataQuorum implements AutoCloseable {
                             publisher::image,
                             history::imageAt,
                             halt);
+        } catch (RuntimeException e) {
+            history.close();
+            throw e;
+        }
+        MicrometerMetricRegistries.route(directory.identity().peerId(), config.meters());
+        try {
             gate.addresses().configure(RaftPeerIds.addresses(config.voters()));
             log =
                     RatisMetadataLog.start(
@@ -109,6 +114,7 @@ public final class MetadataQuorum implements AutoCloseable {
                             gate,
                             halt);
         } catch (RuntimeException e) {
+            gate.close();
             MicrometerMetricRegistries.unroute(directory.identity().peerId());
             history.close();
             throw e;

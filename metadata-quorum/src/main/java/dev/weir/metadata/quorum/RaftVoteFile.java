@@ -3,7 +3,6 @@ package dev.weir.metadata.quorum;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.diskspace.DiskShortage;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.identity.AtomicFile;
@@ -112,8 +111,8 @@ final class RaftVoteFile implements RaftStorageMetadataFile {
         return stored;
     }
 
-    /// Replaces the term and vote. Durable on return. After a failure, the file has its old or its
-    /// new contents.
+    /// Replaces the term and vote. Durable on return. A failure is reported to the halt callback,
+    /// and leaves the file with its old or its new contents.
     @Override
     public synchronized void persist(RaftStorageMetadata next) throws IOException {
         if (next.equals(stored)) {
@@ -123,17 +122,38 @@ final class RaftVoteFile implements RaftStorageMetadataFile {
         var content =
                 (lines + "checksum=" + checksum(lines) + "\n").getBytes(StandardCharsets.UTF_8);
         try {
-            directory.ballast().run(() -> AtomicFile.write(pathIn(directory), content));
+            writeUninterruptibly(content);
         } catch (QuorumException e) {
-            if (DiskShortage.isCauseOf(e)) {
-                // Ratis would continue in a term that is not durable.
-                halt.halt(String.valueOf(e.getMessage()), e);
-            }
+            // Ratis would continue in a term that is not durable.
+            halt.halt(String.valueOf(e.getMessage()), e);
             throw new IOException(e.getMessage(), e);
         }
         stored = next;
         // The first entry of a term starts a new log segment.
         var _ = MetadataDiskReserve.makeRoomForRatis(directory);
+    }
+
+    /// Ratis interrupts its threads when it stops them, which closes the file but is not a failure
+    /// of the disk.
+    private void writeUninterruptibly(byte[] content) {
+        boolean wasInterrupted = false;
+        try {
+            while (true) {
+                try {
+                    directory.ballast().run(() -> AtomicFile.write(pathIn(directory), content));
+                    return;
+                } catch (QuorumException e) {
+                    if (!Thread.interrupted()) {
+                        throw e;
+                    }
+                    wasInterrupted = true;
+                }
+            }
+        } finally {
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
     }
 
     private static Path pathIn(MetadataDirectory directory) {

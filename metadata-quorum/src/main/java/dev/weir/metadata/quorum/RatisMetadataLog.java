@@ -614,8 +614,9 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         RaftServerShutdown.stop(server);
     }
 
-    /// Describes a startup failure. If the voters file parses but lists the wrong voters, Ratis
-    /// fails without a message when it does not find this node in it.
+    /// Describes a startup failure. It checks the log first, in order to name a corrupt file and
+    /// the remedy. If the voters file parses but lists the wrong voters, Ratis fails without a
+    /// message when it does not find this node in it.
     private static QuorumException explain(MetadataDirectory directory, Exception failure) {
         try {
             new RaftLogChecker(directory).requireIntactLog();

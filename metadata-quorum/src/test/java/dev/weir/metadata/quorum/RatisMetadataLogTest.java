@@ -279,6 +279,18 @@ class RatisMetadataLogTest {
     }
 
     @Test
+    void haltsIfAVoteCannotBeWrittenForAnotherReasonThanSpace() throws IOException {
+        var log = startLeader(config(directory), new RecordingLogListener());
+        Files.createDirectory(raftFile("raft-meta.tmp"));
+
+        log.stepDown();
+
+        await("the failure is reported").until(() -> !halts.reasons().isEmpty());
+        assertThat(halts.reasons().getFirst()).contains("raft-meta", "Is a directory");
+        Files.delete(raftFile("raft-meta.tmp"));
+    }
+
+    @Test
     void storesVotersThatRatisFailedToWrite() throws IOException {
         var listener = new RecordingLogListener();
         var log = startLeader(config(directory), listener);
