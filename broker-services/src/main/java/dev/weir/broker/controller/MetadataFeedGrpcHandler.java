@@ -106,7 +106,7 @@ public final class MetadataFeedGrpcHandler
             return;
         }
         var position = TimelinePosition.parse(request.getPosition());
-        observers.onCall(request.getNodeId(), position, System.nanoTime());
+        observers.onCall(request.getNodeId(), position, quorum.image(), System.nanoTime());
         var onEnd = new Runnable[1];
         var feed =
                 new MetadataFeedStream(

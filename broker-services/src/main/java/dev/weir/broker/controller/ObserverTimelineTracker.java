@@ -27,22 +27,33 @@ public final class ObserverTimelineTracker {
     private static final int MAX_NODES = 1_000;
 
     /// The calls of one observer with one position.
-    private record Calls(TimelinePosition position, long firstNs, long lastNs) {}
+    ///
+    /// @param lastRegistrationNumber the highest one in this voter's image at the last call
+    private record Calls(
+            TimelinePosition position, long lastRegistrationNumber, long firstNs, long lastNs) {}
 
     @GuardedBy("this")
     private final TreeMap<Integer, Calls> byNode = new TreeMap<>();
 
     /// Records a call.
     ///
+    /// @param image this voter's latest image
     /// @param nowNs as given by `System.nanoTime`
-    synchronized void onCall(int nodeId, Optional<TimelinePosition> position, long nowNs) {
+    synchronized void onCall(
+            int nodeId, Optional<TimelinePosition> position, ClusterImage image, long nowNs) {
         var previous = byNode.remove(nodeId);
         if (position.isPresent() && byNode.size() < MAX_NODES) {
             long firstNs =
                     previous != null && previous.position().equals(position.get())
                             ? previous.firstNs()
                             : nowNs;
-            byNode.put(nodeId, new Calls(position.get(), firstNs, nowNs));
+            byNode.put(
+                    nodeId,
+                    new Calls(
+                            position.get(),
+                            image.brokers().lastRegistrationNumber(),
+                            firstNs,
+                            nowNs));
         }
     }
 
@@ -55,6 +66,7 @@ public final class ObserverTimelineTracker {
                         calls ->
                                 TimeUnit.NANOSECONDS.toMinutes(nowNs - calls.lastNs())
                                         >= REMEMBERED_MINUTES);
+        byNode.entrySet().removeIf(node -> hasJoinedSince(node.getValue(), node.getKey(), image));
         var mismatches = new TreeMap<Integer, TimelineRelation>();
         byNode.forEach(
                 (nodeId, calls) -> {
@@ -75,5 +87,15 @@ public final class ObserverTimelineTracker {
                     }
                 });
         return mismatches;
+    }
+
+    /// Returns whether a later process of the node has joined, possibly through another voter.
+    private static boolean hasJoinedSince(Calls calls, int nodeId, ClusterImage image) {
+        return image.brokers()
+                .broker(nodeId)
+                .filter(broker -> !broker.isFenced())
+                .map(broker -> broker.registration().registrationNumber())
+                .filter(number -> number > calls.lastRegistrationNumber())
+                .isPresent();
     }
 }

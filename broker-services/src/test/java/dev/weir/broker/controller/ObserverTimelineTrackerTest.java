@@ -5,13 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
 import dev.weir.common.TimelineRelation;
+import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.RecoveredImage;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.BrokerRegistered;
+import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.metadata.record.BrokerUnfenced;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -27,9 +33,9 @@ class ObserverTimelineTrackerTest {
 
     @Test
     void reportsBeingBehindOnlyOnAControllerThatStaysBehind() {
-        tracker.onCall(2, newer.position(), 0);
+        tracker.onCall(2, newer.position(), older, 0);
         assertThat(tracker.mismatches(older, true, 0)).isEmpty();
-        tracker.onCall(2, newer.position(), LATER_NS);
+        tracker.onCall(2, newer.position(), older, LATER_NS);
 
         assertThat(tracker.mismatches(older, false, LATER_NS)).isEmpty();
         assertThat(tracker.mismatches(newer, true, LATER_NS)).isEmpty();
@@ -40,7 +46,7 @@ class ObserverTimelineTrackerTest {
     @Test
     void reportsARollbackForALimitedTimeAndNotAfterARecovery() {
         var rolledBack = activate(older, 60);
-        tracker.onCall(2, newer.position(), 0);
+        tracker.onCall(2, newer.position(), rolledBack, 0);
 
         assertThat(tracker.mismatches(rolledBack, false, 0)).containsOnlyKeys(2);
         assertThat(tracker.mismatches(RecoveredImage.of(rolledBack, UUID.randomUUID()), true, 0))
@@ -52,6 +58,33 @@ class ObserverTimelineTrackerTest {
                                 TimeUnit.MINUTES.toNanos(
                                         ObserverTimelineTracker.REMEMBERED_MINUTES)))
                 .isEmpty();
+    }
+
+    @Test
+    void forgetsANodeOnceALaterProcessIsUnfenced() {
+        var rolledBack = activate(older, 60).with(List.of(registered(1), new BrokerUnfenced(2, 1)));
+        tracker.onCall(2, newer.position(), rolledBack, 0);
+        var fenced = rolledBack.with(List.of(registered(2)));
+        var joined = fenced.with(List.of(new BrokerUnfenced(2, 2)));
+
+        assertThat(tracker.mismatches(rolledBack, false, 0)).containsOnlyKeys(2);
+        assertThat(tracker.mismatches(fenced, false, 0)).containsOnlyKeys(2);
+        assertThat(tracker.mismatches(joined, false, 0)).isEmpty();
+    }
+
+    private static BrokerRegistered registered(long number) {
+        var address = new Endpoint("observer", 1);
+        return new BrokerRegistered(
+                new BrokerRegistration(
+                        2,
+                        UUID.randomUUID(),
+                        number,
+                        address,
+                        address,
+                        Optional.empty(),
+                        List.of(new UUID(1, 1)),
+                        1,
+                        FeatureLevelSet.MAX_WEIR_VERSION_LEVEL));
     }
 
     private static ClusterImage activate(ClusterImage image, long offset) {
