@@ -167,7 +167,7 @@ public final class RetentionWarningMonitor {
         return new NodeProblem(
                 HealthCode.ORPHANED_PARTITIONS,
                 Severity.DEGRADED,
-                "%d partition(s) in %s are unknown to the cluster's metadata, which may have been reformatted or rolled back; their records are kept but not served"
+                "%d partition(s) in %s are unknown to the cluster's metadata, which may have been reformatted or rolled back, or they were deleted or reassigned while this node was down before an upgrade to feature level 7 was finalized; their records are kept but not served"
                         .formatted(orphans.size(), String.join(", ", directories)),
                 QUARANTINE_REMEDY);
     }
