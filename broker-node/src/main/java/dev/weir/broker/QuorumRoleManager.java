@@ -34,7 +34,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -49,7 +48,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /// Keeps a node in the role that the Raft configuration gives it, voter or observer, and changes
 /// the role while the node runs (ADR 0031).
@@ -59,6 +57,7 @@ import java.util.stream.Stream;
 /// | Looking for its cluster (ADR 0038) | none | nowhere |
 /// | Observer | none | a voter's feed |
 /// | Waiting to be added | running, not in its own configuration | a voter's feed |
+/// | Voter that is catching up after a suspension | running | a voter's feed |
 /// | Voter | running | its member |
 /// | [Suspended][VoterSuspension] for lack of disk space | none | a voter's feed |
 ///
@@ -105,6 +104,9 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
 
     /// The reason for which Ratis has stopped the current member; null while it runs.
     private volatile @Nullable String stopReason;
+
+    /// The node's metadata offset when the current member was started.
+    private long offsetAtMemberStart;
 
     private boolean hasLoggedReplacedDisk;
 
@@ -246,6 +248,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                         suspension.intercept(halt, this::checkSoon),
                         this::onMemberStopped);
         var started = new VoterMetadataAccess(config, quorum);
+        offsetAtMemberStart = source.image().offset();
         member = started;
         // Applied after the member is visible, so that it cannot miss a setting that is added
         // meanwhile.
@@ -260,19 +263,14 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                 new ObserverMetadataReplica(
                         config.clusterId(),
                         config.nodeId(),
-                        this::position,
+                        source::image,
+                        storedPosition,
                         this::feedAddresses,
                         channelFactory,
                         source::onPossibleLeaderChange);
         observer = started;
         started.start(halt);
         return started;
-    }
-
-    /// Returns the latest position that this node has applied, in this process or an earlier one.
-    private Optional<TimelinePosition> position() {
-        return Stream.concat(storedPosition.stream(), source.image().position().stream())
-                .max(Comparator.comparingLong(TimelinePosition::offset));
     }
 
     /// Returns no address while another process may be running as the voter with this node id, so
@@ -314,10 +312,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         try {
             check();
         } catch (RuntimeException | Error e) {
-            if (member == null && DiskShortage.isCauseOf(e)) {
-                // A removed voter could not record its removal. Its next member leaves again.
-                suspension.begin();
-            } else if (!thread.isShutdown()) {
+            if (!thread.isShutdown()) {
                 halt.halt("failed to update this node's role in the metadata quorum", e);
             }
         }
@@ -346,15 +341,16 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
             suspend();
         }
         if (suspension.isActive() && suspension.mayResume()) {
+            suspension.onResumeAttempt();
             startMemberOrSuspend();
         }
         finder.remember(source);
         var running = member;
         var reason = stopReason;
         if (running != null && reason != null) {
-            leaveOrHalt(running, reason);
+            handleStop(running, reason);
         } else if (running != null && running.quorum().isVoter()) {
-            readFrom(running);
+            readFromMemberIfCaughtUp(running);
             if (running.quorum().leaderHint().isEmpty()) {
                 leaveIfRemoved(running);
             }
@@ -365,9 +361,11 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         }
     }
 
-    private void readFrom(VoterMetadataAccess voter) {
+    /// Keeps the feed until the member has caught up, because it may lack the space to do so. The
+    /// target is fixed, so that a stream of changes cannot postpone the switch.
+    private void readFromMemberIfCaughtUp(VoterMetadataAccess voter) {
         var previous = observer;
-        if (previous != null) {
+        if (previous != null && voter.quorum().image().offset() >= offsetAtMemberStart) {
             source.switchTo(voter.replica());
             observer = null;
             previous.close();
@@ -387,8 +385,17 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         return started;
     }
 
-    private void leaveOrHalt(VoterMetadataAccess stopped, String reason) {
-        if (await(() -> isRemoved(stopped.quorum()), CONFIRM_TIMEOUT_MS, CHECK_MS / 10)) {
+    /// Halts the node unless a lack of space or a removal explains why Ratis has stopped the
+    /// member.
+    private void handleStop(VoterMetadataAccess stopped, String reason) {
+        boolean isExplained =
+                await(
+                        () -> suspension.isRequested() || isRemoved(stopped.quorum()),
+                        CONFIRM_TIMEOUT_MS,
+                        CHECK_MS / 10);
+        if (suspension.takeRequest()) {
+            suspend();
+        } else if (isExplained) {
             leave(stopped);
         } else if (!thread.isShutdown()) {
             halt.halt(reason, null);
@@ -421,12 +428,25 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
     }
 
     private void leave(VoterMetadataAccess removed) {
+        // Recorded first, because the feed may halt the node, which must then start as an observer.
+        recordRemoval();
         var _ = readFromFeed();
         member = null;
         removed.close();
         stopReason = null;
-        directory.markRemoved();
         LOG.info("This node was removed from the metadata quorum and continues as an observer");
+    }
+
+    private void recordRemoval() {
+        try {
+            directory.markRemoved();
+        } catch (QuorumException e) {
+            if (!DiskShortage.isCauseOf(e)) {
+                throw e;
+            }
+            // The member that starts when there is space leaves again.
+            suspension.begin();
+        }
     }
 
     private boolean isListedWithOtherDirectory(QuorumStatus status, Optional<UUID> ownId) {
@@ -484,7 +504,8 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                                 .toList(),
                         quorum.flatMap(MetadataQuorum::committedVoters),
                         TopicDefaults.metadataId(image),
-                        config.startsOwnQuorum()));
+                        config.startsOwnQuorum(),
+                        suspension.isActive()));
     }
 
     @Override

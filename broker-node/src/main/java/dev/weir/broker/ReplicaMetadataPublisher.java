@@ -58,10 +58,10 @@ final class ReplicaMetadataPublisher implements AutoCloseable {
                         .thenAccept(
                                 refusal ->
                                         refusal.ifPresentOrElse(
-                                                onRefused, () -> start(fromOffset)));
+                                                onRefused, () -> beginApplying(fromOffset)));
     }
 
-    private void start(long fromOffset) {
+    private void beginApplying(long fromOffset) {
         assigner = assignerFactory.apply(fromOffset);
         feed.onSnapshot(metadata.image());
     }

@@ -5,7 +5,10 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.HostPort;
 import dev.weir.broker.config.VoterConfig;
+import dev.weir.broker.controller.QuorumRoleClient;
 import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.broker.net.EventLoops;
+import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.peer.PeerSecurity;
 import dev.weir.broker.security.AuditLog;
 import dev.weir.broker.tls.NodeTls;
@@ -24,7 +27,9 @@ import picocli.CommandLine.Spec;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
@@ -47,7 +52,7 @@ import java.util.stream.Stream;
         exitCodeList = {
             "0:The preview was shown, or this node is the only voter.",
             "1:The node is running or has no metadata log, a majority is running, or another node"
-                    + " has newer metadata or has already been recovered.",
+                    + " has newer metadata, is suspended or has already been recovered.",
             "2:The arguments are invalid."
         },
         footer = {
@@ -123,8 +128,8 @@ final class RecoverQuorumCommand implements Callable<Integer> {
         }
     }
 
-    /// Refuses to treat a voter as lost if only TLS keeps it from responding. It may be part of a
-    /// working majority.
+    /// Refuses to treat a voter as lost if only TLS or a full disk keeps it from responding. It may
+    /// be part of a working majority.
     private Plan plan(
             QuorumRecovery recovery, PeerSecurity peers, Map<Integer, Endpoint> configured) {
         var plan = recovery.plan(configured, peers.voters(), isAfterRollback);
@@ -136,8 +141,39 @@ final class RecoverQuorumCommand implements Callable<Integer> {
                         .distinct()
                         .forEach(address -> requireNoTlsFailure(peers, voter.nodeId(), address));
             }
+            requireNoneSuspended(peers, recoverable, recovery.clusterId());
         }
         return plan;
+    }
+
+    /// A suspended voter has closed its quorum port, but responds at its internal address. So does
+    /// a new node with the id of a lost voter, which is no obstacle.
+    private static void requireNoneSuspended(
+            PeerSecurity peers, Plan.Recoverable plan, UUID clusterId) {
+        try (var loops = EventLoops.start(1);
+                var channels = new NodeChannels(loops, _ -> Optional.empty(), peers.encryption())) {
+            for (var voter : plan.unreachable()) {
+                var address =
+                        plan.image()
+                                .brokers()
+                                .broker(voter.nodeId())
+                                .map(broker -> broker.registration().internalEndpoint());
+                boolean isSuspended =
+                        new QuorumRoleClient(clusterId, address, channels::open)
+                                .describe()
+                                .thenApply(
+                                        role ->
+                                                role.nodeId() == voter.nodeId()
+                                                        && role.isSuspended())
+                                .exceptionally(_ -> false)
+                                .join();
+                if (isSuspended) {
+                    throw new CommandFailedException(
+                            "voter %d is not lost, but suspended because its metadata disk is full; free up space there and start this node instead. If a majority is lost even then, stop that voter and compare its preview with this node's"
+                                    .formatted(voter.nodeId()));
+                }
+            }
+        }
     }
 
     private static void requireNoTlsFailure(PeerSecurity peers, int voterId, Endpoint address) {

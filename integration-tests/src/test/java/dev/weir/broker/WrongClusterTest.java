@@ -26,6 +26,7 @@ import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.client.net.ClusterIdHeader;
 import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.image.ClusterImage;
 
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
@@ -140,7 +141,8 @@ class WrongClusterTest {
                 new ObserverMetadataReplica(
                         intended.config().clusterId(),
                         2,
-                        Optional::empty,
+                        () -> ClusterImage.EMPTY,
+                        Optional.empty(),
                         () -> addresses,
                         address -> {
                             contacted.add(address);

@@ -133,6 +133,13 @@ class DiskShortageTest {
         cluster.member(full).restart(() -> fill(full, Resource.BYTES));
         awaitSuspended(full, true);
 
+        int third = 6 - leader - full;
+        cluster.stopWithoutTransfers(leader, third);
+        var recovery =
+                CliRunResult.of("recover-quorum --execute --config " + operator.file(leader));
+        assertThat(recovery.err()).contains("voter " + full + " is not lost, but suspended");
+        cluster.start(leader, third);
+
         free(full);
         awaitSuspended(full, false);
         operator.awaitReady();

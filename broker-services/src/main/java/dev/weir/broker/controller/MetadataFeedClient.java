@@ -89,8 +89,12 @@ final class MetadataFeedClient implements AutoCloseable {
         /// Called with the voter's view of the quorum.
         void onQuorum(QuorumView view);
 
-        /// Returns the position from which the first image must descend, if there is one.
-        Optional<TimelinePosition> initialPosition();
+        /// Returns the latest image of this process. Before the feed's first image, it is empty
+        /// unless the node has read the metadata from its own quorum member.
+        ClusterImage nodeImage();
+
+        /// Returns the position under which an earlier process last used the data directories.
+        Optional<TimelinePosition> storedPosition();
 
         /// Called once if this process cannot follow the cluster's metadata. The feed has ended for
         /// good.
@@ -196,6 +200,12 @@ final class MetadataFeedClient implements AutoCloseable {
         return new ArrayList<>(candidates);
     }
 
+    /// Returns the image that the feed must continue. It is empty only while the node is starting.
+    private ClusterImage appliedImage() {
+        var received = receiver.image();
+        return received.offset() > 0 ? received : receiver.nodeImage();
+    }
+
     private void connect() {
         if (isClosed || feed != null) {
             return;
@@ -208,7 +218,10 @@ final class MetadataFeedClient implements AutoCloseable {
         lastWarnedAtNs.keySet().retainAll(candidates);
         var address = candidates.get(attempts++ % candidates.size());
         var image = receiver.image();
-        var position = image.offset() > 0 ? image.position() : receiver.initialPosition();
+        var position =
+                image.offset() > 0
+                        ? image.position()
+                        : receiver.nodeImage().position().or(receiver::storedPosition);
         var next = new Feed(address, channelFactory.apply(address), position);
         feed = next;
         MetadataFeedServiceGrpc.newStub(next.channel)
@@ -383,15 +396,15 @@ final class MetadataFeedClient implements AutoCloseable {
         }
 
         private void onImage(ClusterImage image) {
-            var own = receiver.image().position().or(() -> openedAt);
+            var applied = appliedImage().position();
+            var own = applied.or(() -> openedAt);
             var relation = own.map(image::relationTo).orElse(TimelineRelation.UNKNOWN);
-            if (!mayFollow(own, relation, image.offset(), view.hasLeaderId())) {
+            if (endIfNotContinued(own, relation, image.offset(), view.hasLeaderId())) {
                 return;
             }
             if (relation == TimelineRelation.BEHIND) {
                 onFeedEnded(this, "the voter sent an older image", RETRY_MS);
-            } else if (relation == TimelineRelation.UNKNOWN
-                    && receiver.image().position().isPresent()) {
+            } else if (relation == TimelineRelation.UNKNOWN && applied.isPresent()) {
                 // A starting node keeps the replicas that the image lacks as orphans.
                 endForGood(
                         "this process has missed too many controller changes to verify the cluster"
@@ -406,7 +419,7 @@ final class MetadataFeedClient implements AutoCloseable {
         /// Returns how the voter's metadata relates to this node's, before it has sent an image.
         private TimelineRelation relationOf(QuorumView voter) {
             var relation = TimelineRelation.parse(voter.getRelation());
-            var image = receiver.image();
+            var image = appliedImage();
             // A voter that is merely lagging is at an ancestor of this node's image.
             boolean isOnOtherBranch =
                     relation == TimelineRelation.BEHIND
@@ -421,13 +434,15 @@ final class MetadataFeedClient implements AutoCloseable {
         }
 
         /// Ends the feed if the voter's metadata, which has reached `offset`, is known not to
-        /// continue this node's.
-        private boolean mayFollow(
+        /// continue this node's. Halts the node if it must not try another voter.
+        ///
+        /// @return whether the feed has ended
+        private boolean endIfNotContinued(
                 Optional<TimelinePosition> own,
                 TimelineRelation relation,
                 long offset,
                 boolean hasLeader) {
-            long appliedOffset = receiver.image().offset();
+            long appliedOffset = appliedImage().offset();
             if (own.isPresent() && relation == TimelineRelation.OTHER_FORMATION) {
                 // The original voters may still run at other addresses.
                 skipMismatched(TimelineMessages.formedAgain(own.get()));
@@ -444,14 +459,14 @@ final class MetadataFeedClient implements AutoCloseable {
             } else if (own.isEmpty()
                     || relation != TimelineRelation.DIVERGED
                     || RecoveryEpoch.isRecoveredSince(own.get().offset(), offset)) {
-                return true;
+                return false;
             } else if (appliedOffset > 0 && hasLeader) {
                 // That controller knows this process, and would accept its requests.
                 endForGood(TimelineMessages.rolledBack(own.get()));
             } else {
                 skipMismatched(TimelineMessages.rolledBack(own.get()));
             }
-            return false;
+            return true;
         }
 
         private void skipMismatched(String cause) {
@@ -474,7 +489,7 @@ final class MetadataFeedClient implements AutoCloseable {
 
         private void onQuorumView(QuorumView newView) {
             var relation = hasReceivedImage ? TimelineRelation.DESCENDS : relationOf(newView);
-            if (!mayFollow(
+            if (endIfNotContinued(
                     openedAt, relation, newView.getCommittedIndex(), newView.hasLeaderId())) {
                 return;
             }

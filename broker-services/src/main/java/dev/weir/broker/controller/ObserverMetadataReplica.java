@@ -47,25 +47,29 @@ public final class ObserverMetadataReplica implements MetadataReplica, AutoClose
     private final ImagePublisher publisher = new ImagePublisher();
     private final MetadataFeedClient feed;
     private final Runnable onLeaderChange;
-    private final Supplier<Optional<TimelinePosition>> initialPosition;
+    private final Supplier<ClusterImage> nodeImage;
+    private final Optional<TimelinePosition> storedPosition;
     private volatile QuorumView view = QuorumView.getDefaultInstance();
     private volatile HaltCallback halt = (_, _) -> {};
 
-    /// @param initialPosition returns the position from which the first image must descend
+    /// @param nodeImage returns the node's latest image, from which the first image must descend
+    /// @param storedPosition the position that applies instead if that image has none
     /// @param addresses returns the internal addresses to try besides those of the known voters
     /// @param channelFactory opens a new channel, which the feed shuts down
     /// @param onLeaderChange called on the feed thread when the quorum leader may have changed
     public ObserverMetadataReplica(
             UUID clusterId,
             int nodeId,
-            Supplier<Optional<TimelinePosition>> initialPosition,
+            Supplier<ClusterImage> nodeImage,
+            Optional<TimelinePosition> storedPosition,
             Supplier<List<Endpoint>> addresses,
             Function<Endpoint, ManagedChannel> channelFactory,
             Runnable onLeaderChange) {
         this.clusterId = clusterId;
         this.nodeId = nodeId;
         this.onLeaderChange = onLeaderChange;
-        this.initialPosition = initialPosition;
+        this.nodeImage = nodeImage;
+        this.storedPosition = storedPosition;
         this.feed =
                 new MetadataFeedClient(
                         clusterId, nodeId, addresses, channelFactory, new PublishingReceiver());
@@ -232,8 +236,13 @@ public final class ObserverMetadataReplica implements MetadataReplica, AutoClose
         }
 
         @Override
-        public Optional<TimelinePosition> initialPosition() {
-            return initialPosition.get();
+        public ClusterImage nodeImage() {
+            return nodeImage.get();
+        }
+
+        @Override
+        public Optional<TimelinePosition> storedPosition() {
+            return storedPosition;
         }
 
         @Override

@@ -25,7 +25,8 @@ final class QuorumRoleMessages {
                 DescribeRoleResponse.newBuilder()
                         .setNodeId(role.nodeId())
                         .setQuorumAddress(role.quorumAddress().toString())
-                        .setStartsOwnQuorum(role.startsOwnQuorum());
+                        .setStartsOwnQuorum(role.startsOwnQuorum())
+                        .setSuspended(role.isSuspended());
         role.directoryId().map(MetadataProtoConverter::bytes).ifPresent(message::setDirectoryId);
         role.metadataId().map(MetadataProtoConverter::bytes).ifPresent(message::setMetadataId);
         role.voterAddresses().forEach(address -> message.addVoterAddresses(address.toString()));
@@ -67,7 +68,8 @@ final class QuorumRoleMessages {
                                         Set.copyOf(committed.getLiveNodeIdsList())))
                         : Optional.empty(),
                 optionalId(message.getMetadataId()),
-                message.getStartsOwnQuorum());
+                message.getStartsOwnQuorum(),
+                message.getSuspended());
     }
 
     static List<QuorumVoter> decode(List<QuorumPeer> peers) {

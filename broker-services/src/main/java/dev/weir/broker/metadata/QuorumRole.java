@@ -17,6 +17,7 @@ import java.util.UUID;
 /// @param metadataId distinguishes the cluster's metadata from reformatted metadata
 /// @param startsOwnQuorum whether its configuration file would start a new quorum if the node were
 ///   formatted again
+/// @param isSuspended whether it has stopped its quorum member because its metadata disk is full
 public record QuorumRole(
         int nodeId,
         Optional<UUID> directoryId,
@@ -24,7 +25,8 @@ public record QuorumRole(
         List<Endpoint> voterAddresses,
         Optional<CommittedVoters> committed,
         Optional<UUID> metadataId,
-        boolean startsOwnQuorum) {
+        boolean startsOwnQuorum,
+        boolean isSuspended) {
     public QuorumRole {
         voterAddresses = List.copyOf(voterAddresses);
     }

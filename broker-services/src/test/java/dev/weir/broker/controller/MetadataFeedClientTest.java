@@ -57,6 +57,8 @@ class MetadataFeedClientTest {
     private final Queue<Long> commitIndexes = new ConcurrentLinkedQueue<>();
 
     private volatile ClusterImage ownImage = ClusterImage.EMPTY;
+    private volatile ClusterImage nodeImage = ClusterImage.EMPTY;
+    private volatile Optional<TimelinePosition> storedPosition = Optional.empty();
     private final BlockingQueue<String> halts = new LinkedBlockingQueue<>();
     private volatile ClusterImage sentImage = ClusterImage.EMPTY;
 
@@ -183,6 +185,44 @@ class MetadataFeedClientTest {
         }
     }
 
+    @Test
+    void firstFeedOfARunningNodeHaltsAfterARecovery() throws Exception {
+        var survivor = activate(ClusterImage.EMPTY, 1);
+        nodeImage = activate(survivor, 50);
+        sentImage = RecoveredImage.of(survivor, UUID.randomUUID());
+        try (var client = client(this::open)) {
+            client.start();
+
+            assertThat(halts.poll(60, TimeUnit.SECONDS)).contains("quorum was recovered");
+            assertThat(images).hasValue(0);
+        }
+    }
+
+    @Test
+    void startingNodeFollowsARecoveryThatLostItsStoredPosition() throws Exception {
+        var survivor = activate(ClusterImage.EMPTY, 1);
+        storedPosition = activate(survivor, 50).position();
+        sentImage = RecoveredImage.of(survivor, UUID.randomUUID());
+        try (var client = client(this::open)) {
+            client.start();
+
+            assertThat(imageReceived.await(60, TimeUnit.SECONDS)).isTrue();
+            assertThat(halts).isEmpty();
+        }
+    }
+
+    @Test
+    void runningNodeIgnoresAHigherStoredPositionOfAnotherFormation() throws Exception {
+        storedPosition = activate(ClusterImage.EMPTY, 500).position();
+        nodeImage = activate(ClusterImage.EMPTY, 1);
+        sentImage = activate(nodeImage, 5);
+        try (var client = client(this::open)) {
+            client.start();
+
+            assertThat(imageReceived.await(60, TimeUnit.SECONDS)).isTrue();
+        }
+    }
+
     /// Returns the image after a new controller has become active at `offset`.
     private static ClusterImage activate(ClusterImage image, long offset) {
         var batch = MetadataBatch.activation(offset, offset, Optional.of(UUID.randomUUID()));
@@ -258,8 +298,13 @@ class MetadataFeedClientTest {
         }
 
         @Override
-        public Optional<TimelinePosition> initialPosition() {
-            return Optional.empty();
+        public ClusterImage nodeImage() {
+            return nodeImage;
+        }
+
+        @Override
+        public Optional<TimelinePosition> storedPosition() {
+            return storedPosition;
         }
 
         @Override

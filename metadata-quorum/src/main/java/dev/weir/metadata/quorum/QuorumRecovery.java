@@ -85,6 +85,11 @@ public final class QuorumRecovery implements AutoCloseable {
         return new QuorumRecovery(directory, nodeId, () -> {});
     }
 
+    /// Returns the id of the cluster to which the directory belongs.
+    public UUID clusterId() {
+        return directory.identity().clusterId();
+    }
+
     /// Reads the metadata and calls the other voters. Blocks for up to three seconds per address.
     ///
     /// @param configured the addresses from `quorum.voters` by node id, which are called in
