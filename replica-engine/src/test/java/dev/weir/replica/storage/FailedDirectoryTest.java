@@ -214,12 +214,12 @@ class FailedDirectoryTest {
     }
 
     @Test
-    void nonIsrReplicaDropsRecordsAboveRecoveryPointAfterFailure() {
+    void nonIsrReplicaKeepsValidRecordsAfterFailure() {
         try (var directory = reopenAfterClearingFailure()) {
             assertThat(directory.startupState().unverified()).isTrue();
             directory.partitions().apply(3, assigned(3, 2, List.of(2)));
 
-            assertThat(partition(directory, 0).status().logEndOffset()).isEqualTo(1);
+            assertThat(partition(directory, 0).status().logEndOffset()).isEqualTo(2);
             assertThat(disk.exists(PATH.resolve(DiskFailureMarker.UNVERIFIED_FILE))).isFalse();
         }
     }
