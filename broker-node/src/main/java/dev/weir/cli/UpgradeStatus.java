@@ -175,6 +175,8 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
             case FeatureLevelSet.TRANSACTIONS_LEVEL -> "transactions";
             case FeatureLevelSet.CLIENT_ISOLATION_LEVEL ->
                     "topic owners, blocking users, request quotas and narrower permissions";
+            case FeatureLevelSet.RECOVERY_LEVEL ->
+                    "detecting restored metadata and torn logs, and acknowledging losses";
             default -> "the features that the changelog lists for it";
         };
     }
