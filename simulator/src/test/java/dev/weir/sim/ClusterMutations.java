@@ -162,7 +162,7 @@ final class ClusterMutations {
                                     "? Math.min(context.highWatermark().offset(),"
                                             + " leader.minDurableOffset())",
                                     "? ends.appended() + 0 * leader.minDurableOffset()")
-                            .withLikelySeed(4),
+                            .withLikelySeed(2),
                     inReplica(
                             "serves deleted records that are still in the log",
                             "J",
@@ -202,7 +202,7 @@ final class ClusterMutations {
                                             + "            throw new"
                                             + " LogException.CorruptLogException(\n"
                                             + "                    files.log(base),")
-                            .withLikelySeed(139),
+                            .withLikelySeed(28),
                     new Mutation(
                                     "a quarantined log is not replicated again",
                                     "H M",
@@ -211,11 +211,12 @@ final class ClusterMutations {
                                     "return assignment.leaderId() < PartitionAssignment.NO_LEADER")
                             .withLikelySeed(760),
                     inController(
-                            "a wiped directory keeps its membership",
-                            "Q",
-                            "RegisterBrokerDecider",
-                            "if (!command.directories().contains(directory)",
-                            "if (command.directories().isEmpty()"),
+                                    "a wiped directory keeps its membership",
+                                    "Q",
+                                    "RegisterBrokerDecider",
+                                    "if (!command.directories().contains(directory)",
+                                    "if (command.directories().isEmpty()")
+                            .withLikelySeed(44),
                     inController(
                                     "a leader keeps its leadership when it registers again",
                                     "E A1 Q H C BROKEN",

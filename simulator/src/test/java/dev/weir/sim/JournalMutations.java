@@ -35,11 +35,12 @@ final class JournalMutations {
                             "mutate(path(), \"flush\", file::flush);",
                             "file.flush();"),
                     inLog(
-                            "a segment is journaled before its files are durable",
-                            "LOST ALARM RECOVERY",
-                            "segment/LogSegment",
-                            "&& !entryDirty && !sidecarDirty && unflushedBytes() > 0",
-                            "&& unflushedBytes() > 0"),
+                                    "a segment is journaled before its files are durable",
+                                    "LOST ALARM RECOVERY",
+                                    "segment/LogSegment",
+                                    "&& !entryDirty && !sidecarDirty && unflushedBytes() > 0",
+                                    "&& unflushedBytes() > 0")
+                            .withLikelySeed(113),
                     inLog(
                             "a segment is sealed without flushing its journaled batches",
                             "LOST RECOVERY",
@@ -47,11 +48,12 @@ final class JournalMutations {
                             "if (!segment.isFlushedTo(end) || entryDirty)",
                             "if (unflushedBytes > 0 || entryDirty)"),
                     inLog(
-                            "a segment is truncated without flushing its journaled batches",
-                            "LOST RECOVERY",
-                            "segment/LogSegment",
-                            "flushJournaled(); if (!sealed) {",
-                            "if (!sealed) {"),
+                                    "a segment is truncated without flushing its journaled batches",
+                                    "LOST RECOVERY",
+                                    "segment/LogSegment",
+                                    "flushJournaled(); if (!sealed) {",
+                                    "if (!sealed) {")
+                            .withLikelySeed(20),
                     inLog(
                             "a chunk is reused while its last frame is needed",
                             "LOST ALARM",
@@ -59,17 +61,19 @@ final class JournalMutations {
                             "lastSequences[chunk] >= startSequence",
                             "lastSequences[chunk] > startSequence"),
                     inLog(
-                            "a corrupt frame counts as a torn tail",
-                            "LOST",
-                            "journal/JournalReplay",
-                            "checkpoint.isPresent() && missingFrames > 0",
-                            "false"),
+                                    "a corrupt frame counts as a torn tail",
+                                    "LOST",
+                                    "journal/JournalReplay",
+                                    "checkpoint.isPresent() && missingFrames > 0",
+                                    "false")
+                            .withLikelySeed(71),
                     inLog(
-                            "replayed segments are flushed only when their logs are opened",
-                            "LOST",
-                            "journal/SegmentRestorer",
-                            "restored.forEach(DiskFile::flush);",
-                            ""),
+                                    "replayed segments are flushed only when their logs are opened",
+                                    "LOST",
+                                    "journal/SegmentRestorer",
+                                    "restored.forEach(DiskFile::flush);",
+                                    "")
+                            .withLikelySeed(31),
                     inLog(
                             "a clean shutdown leaves the journal",
                             "SHUTDOWN",

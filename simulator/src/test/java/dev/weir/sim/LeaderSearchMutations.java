@@ -51,11 +51,12 @@ final class LeaderSearchMutations {
                             "if (current != null && isNew(current) && nowMs - sinceMs < waitMs)"
                                     + " {"),
                     inRouting(
-                            "a late response to a request is accepted",
-                            "STALE",
-                            "RoutedCall",
-                            "if (!attempt.isCurrent()) {",
-                            "if (!attempt.isCurrent() && failure != null) {"),
+                                    "a late response to a request is accepted",
+                                    "STALE",
+                                    "RoutedCall",
+                                    "if (!attempt.isCurrent()) {",
+                                    "if (!attempt.isCurrent() && failure != null) {")
+                            .withLikelySeed(24),
                     inRouting(
                             "a late rejection ends the current attempt of a stream",
                             "STALE",

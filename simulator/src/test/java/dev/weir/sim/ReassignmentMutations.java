@@ -111,7 +111,7 @@ final class ReassignmentMutations {
                                     }
                                     if (rejection.isPresent()) {\
                                     """)
-                            .withLikelySeed(64),
+                            .withLikelySeed(56),
                     inReplica(
                             "the maximal ISR drops a replica before its removal",
                             "Q",
@@ -144,7 +144,7 @@ final class ReassignmentMutations {
                                     SCHEDULER,
                                     "return removesReplicas &&",
                                     "return removesReplicas && state.replicas().isEmpty() &&")
-                            .withLikelySeed(13),
+                            .withLikelySeed(42),
                     inController(
                                     "decommissions a node that still has replicas",
                                     "K6",

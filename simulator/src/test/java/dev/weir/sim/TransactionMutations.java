@@ -218,7 +218,7 @@ final class TransactionMutations {
                                             + " 0",
                                     "participant.registration.leaderEpoch() >"
                                             + " message.registration().leaderEpoch()")
-                            .withLikelySeed(19),
+                            .withLikelySeed(21),
                     inTransaction(
                                     "an initialization does not wait for earlier outcomes",
                                     "S",

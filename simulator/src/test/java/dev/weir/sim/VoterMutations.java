@@ -23,20 +23,23 @@ final class VoterMutations {
                             "if (ownStart.equals(start)) {",
                             "if (confirmed.add(peer) && ownStart.equals(start)) {"),
                     inAdmission(
-                            "a later start is overwritten before the stale voter has seen it",
-                            "LOST VOTE FALSE STUCK",
-                            "recorded == null || status.starts().contains(recorded)",
-                            "true"),
+                                    "a later start is overwritten before the stale voter has seen"
+                                            + " it",
+                                    "LOST VOTE FALSE STUCK",
+                                    "recorded == null || status.starts().contains(recorded)",
+                                    "true")
+                            .withLikelySeed(201),
                     inAdmission(
                             "a restart forgets that the disk is stale",
                             "LOST VOTE FALSE STUCK",
                             "this.isStale = state.isStale();",
                             ""),
                     inAdmission(
-                            "one response is enough for a stale voter",
-                            "LOST VOTE FALSE STUCK",
-                            "current > voters - majority",
-                            "current > 0"),
+                                    "one response is enough for a stale voter",
+                                    "LOST VOTE FALSE STUCK",
+                                    "current > voters - majority",
+                                    "current > 0")
+                            .withLikelySeed(20),
                     inAdmission(
                             "a stale voter supports a log that is older than the best one",
                             "LOST VOTE FALSE STUCK",
