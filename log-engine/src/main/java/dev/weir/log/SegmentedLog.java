@@ -11,6 +11,7 @@ import dev.weir.log.producer.ProducerOwner;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.recovery.LogMetadataFileWriter;
+import dev.weir.log.recovery.SegmentRecoveryPolicy;
 import dev.weir.log.recovery.SegmentRepair;
 import dev.weir.log.salvage.DeletedSegmentRestorer;
 import dev.weir.log.segment.BatchLengthRepair;
@@ -273,6 +274,7 @@ final class SegmentedLog {
         var nextOffset = endOffset;
         var epoch = epochs.latestEpoch().orElse(0);
         var bytes = 0;
+        var isLastGapAmbiguous = false;
         for (var buffer : buffers) {
             for (var batch : RecordBatches.in(buffer)) {
                 if (batch.baseOffset() < nextOffset || batch.leaderEpoch() < epoch) {
@@ -285,6 +287,8 @@ final class SegmentedLog {
                                     + epoch);
                 }
                 requireSize(batch, batch.sizeBytes());
+                isLastGapAmbiguous =
+                        SegmentRecoveryPolicy.isAmbiguousGap(nextOffset, batch.baseOffset());
                 nextOffset = batch.nextOffset();
                 epoch = batch.leaderEpoch();
             }
@@ -294,7 +298,13 @@ final class SegmentedLog {
             throw new IllegalArgumentException("there are no batches to append");
         }
         var origin = new ProducerStateAccounting.Origin(List.of(), committedEndOffset);
-        return write(buffers.toArray(ByteBuffer[]::new), origin, bytes, nextOffset, nowMs);
+        var result = write(buffers.toArray(ByteBuffer[]::new), origin, bytes, nextOffset, nowMs);
+        // The recorded end confirms the gap. A log that is still behind the high watermark is not
+        // in sync, so it may lose the batch.
+        if (isLastGapAmbiguous && nextOffset >= committedEndOffset) {
+            segments.last().orElseThrow().seal(nextOffset);
+        }
+        return result;
     }
 
     private static void requireSize(RecordBatch batch, int bytes) {

@@ -127,6 +127,19 @@ class PartitionLogTest {
     }
 
     @Test
+    void sealsTheSegmentAfterAGapThatResemblesAWrongBitOnceItHasCaughtUp() {
+        var behind = batch("a", 1);
+        RecordBatch.stamp(behind, 0, 4, 1);
+        var last = batch("b", 1);
+        RecordBatch.stamp(last, 0, 7, 1);
+
+        log.appendReplicated(behind, 8, 0);
+
+        assertThat(log.appendReplicated(last, 8, 0).rolled()).isFalse();
+        assertThat(log.append(batch("c", 1), 1, 0).rolled()).isTrue();
+    }
+
+    @Test
     void rejectsDecreasingLeaderEpoch() {
         log.append(batch("a", 1), 3, 0);
 

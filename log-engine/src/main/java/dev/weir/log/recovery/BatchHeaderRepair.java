@@ -194,7 +194,7 @@ final class BatchHeaderRepair {
     /// @param stored a batch with a valid CRC
     /// @param expected the end offset of the previous batch
     RecordBatch repairBaseOffset(long position, RecordBatch stored, long expected) {
-        if (Long.bitCount(stored.baseOffset() ^ expected) != 1
+        if (!SegmentRecoveryPolicy.isAmbiguousGap(expected, stored.baseOffset())
                 || expected >= request.nextBaseOffset()) {
             return stored;
         }
@@ -227,6 +227,15 @@ final class BatchHeaderRepair {
                             && following.getLast().baseOffset()
                                     == following.getFirst().nextOffset();
         };
+    }
+
+    /// Returns whether a batch that [#repairBaseOffset] has returned is the last one of the log,
+    /// and may have a wrong base offset that no later batch can reveal.
+    boolean isLastOffsetUncertain(long position, RecordBatch batch, long expected) {
+        return SegmentRecoveryPolicy.isAmbiguousGap(expected, batch.baseOffset())
+                && request.nextBaseOffset() == Long.MAX_VALUE
+                && expected >= request.recoveryPoint()
+                && followingBatches(position + batch.sizeBytes()).isEmpty();
     }
 
     /// Returns the batch with its original leader epoch, or empty if that epoch is uncertain.

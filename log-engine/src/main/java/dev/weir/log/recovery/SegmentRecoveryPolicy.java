@@ -186,6 +186,15 @@ public final class SegmentRecoveryPolicy {
         }
     }
 
+    /// Returns whether a gap in the offsets could also be one wrong bit in a batch's base offset,
+    /// which the batch's CRC does not cover. A log seals a segment that ends with such a batch, so
+    /// in an active segment the batch is corrupt or was never needed for a commit.
+    ///
+    /// @param previousEndOffset the end offset of the previous batch, or the segment's base offset
+    public static boolean isAmbiguousGap(long previousEndOffset, long baseOffset) {
+        return Long.bitCount(previousEndOffset ^ baseOffset) == 1;
+    }
+
     /// Returns the rule that applies to the facts.
     public static Rule decide(ScanFacts facts) {
         return Arrays.stream(Rule.values())

@@ -343,6 +343,10 @@ final class SegmentRecoveryScanner {
             // offset, which the CRC does not cover, must be corrupt.
             return result(ContentState.NOT_AS_WRITTEN, candidate.toString());
         }
+        if (end == null
+                && headerRepair.isLastOffsetUncertain(position, candidate, expectedOffset)) {
+            return result(ContentState.TORN, "nothing confirms the base offset of " + candidate);
+        }
         var batch = headerRepair.repairEpoch(position, candidate, epochs);
         return batch.isPresent()
                 ? accept(batch.get(), end)

@@ -88,6 +88,16 @@ class SegmentRecoveryScannerTest {
         assertThat(result.logEndOffset()).isEqualTo(4);
     }
 
+    @Test
+    void lastBatchWhoseOffsetMayHaveAWrongBitIsKeptOnlyInASealedSegment() {
+        log.writeEpochs();
+        log.writeSealed(0, batches(0, 1, 6));
+        assertThat(recover(0).logEndOffset()).isEqualTo(7);
+
+        log.writeActive(7, batches(7, 24));
+        assertThat(recover(7).logEndOffset()).isEqualTo(8);
+    }
+
     @ParameterizedTest
     @CsvSource({"1, 0, false", "0, -1, false", "1, 0, true", "0, -1, true"})
     void rejectsDurableBatchesThatContradictAnIndexEntry(
@@ -174,7 +184,7 @@ class SegmentRecoveryScannerTest {
     void gapOfOneBitIsNotMistakenForACorruptOffset() {
         // Offsets 3 and 13 each differ from the expected offset in one bit.
         log.writeActive(0, batches(0, 3, 4));
-        log.writeActive(5, batches(13));
+        log.writeSealed(5, batches(13));
 
         var result = recover(0);
 
