@@ -20,6 +20,7 @@ import dev.weir.log.journal.JournalConfig;
 import dev.weir.log.journal.JournalFile;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.record.RecordBatch;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -92,6 +93,47 @@ class IncompleteReplicasTest {
         cluster.start(2);
 
         assertAllRecordsAreReadable();
+    }
+
+    @Test
+    void leaderThatLostItsLastBatchWithoutATraceIsReplaced() {
+        int sizeBytes = sendAloneInSegment();
+        cutPower();
+        try (var file = disks.get(1).open(lastSegment(1))) {
+            file.write(sizeBytes, ByteBuffer.allocate((int) file.sizeBytes() - sizeBytes));
+        }
+
+        cluster.start(1);
+        await().until(() -> state().isr().equals(List.of(1)));
+        cluster.start(2);
+
+        assertAllRecordsAreReadable();
+    }
+
+    @Test
+    void wrongBitInTheOffsetOfTheLastBatchMovesNoRecord() {
+        int position = sendAloneInSegment();
+        cutPower();
+        assertThat(disks.get(1).corrupt(lastSegment(1), position + 5, 0x10)).isTrue();
+
+        cluster.start(1);
+        cluster.start(2);
+
+        assertAllRecordsAreReadable();
+    }
+
+    /// Sends a batch that is too large for the journal, and returns its position in the segment.
+    private int sendAloneInSegment() {
+        send(LAST + "x".repeat(JournalConfig.DEFAULT.maxEntryBytes()));
+        try (var file = disks.get(1).open(lastSegment(1))) {
+            var bytes = ByteBuffer.allocate(positionOfLast(1, lastSegment(1)));
+            file.read(0, bytes);
+            int position = 0;
+            for (int i = 1; i < acknowledged.size(); i++) {
+                position += RecordBatch.at(bytes, position).sizeBytes();
+            }
+            return position;
+        }
     }
 
     @Test

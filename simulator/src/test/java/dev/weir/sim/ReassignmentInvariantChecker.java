@@ -3,6 +3,7 @@ package dev.weir.sim;
 
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.image.ApplyResult;
+import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.BrokerRegistered;
@@ -16,8 +17,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /// Checks the rules of reassignments (ADR 0030) on every committed metadata change, and counts the
@@ -38,6 +41,9 @@ final class ReassignmentInvariantChecker {
 
     /// By partition, the nodes that its last change of replicas removed.
     private final Map<Integer, List<Integer>> lastRemoved = new HashMap<>();
+
+    /// By partition, the members of the ELR that entered it when their node registered.
+    private final Map<Integer, Set<Integer>> restartedElrMembers = new HashMap<>();
 
     ReassignmentInvariantChecker(ClusterSimulation simulation) {
         this.simulation = simulation;
@@ -84,6 +90,7 @@ final class ReassignmentInvariantChecker {
                 return;
             }
             var last = before.topics().partition(id).orElse(next);
+            trackRestartedElrMembers(partition, next, before, image);
             checkMinInsync(partition, last, next, image);
             if (!last.equals(next)) {
                 checkReplicaOrder(last, next);
@@ -104,15 +111,31 @@ final class ReassignmentInvariantChecker {
                 image.configs(), simulation.topicId(), state.replicationFactor());
     }
 
+    private void trackRestartedElrMembers(
+            int partition, PartitionState next, ClusterImage before, ClusterImage image) {
+        var members = restartedElrMembers.computeIfAbsent(partition, _ -> new HashSet<>());
+        members.retainAll(next.elr());
+        next.elr().stream()
+                .filter(node -> !incarnation(node, before).equals(incarnation(node, image)))
+                .forEach(members::add);
+    }
+
+    private static Optional<UUID> incarnation(int node, ClusterImage image) {
+        return image.brokers().broker(node).map(BrokerState::incarnation);
+    }
+
     /// A non-empty ELR stops all commits, and shows that the controller finds the ISR too small.
-    /// Only a replica with a torn tail enters it for another reason.
+    /// Only a replica that has restarted or has a torn tail enters it for another reason.
     private void checkMinInsync(
             int partition, PartitionState last, PartitionState next, ClusterImage image) {
         int min = minInsync(next, image);
         maxMinInsync
                 .computeIfAbsent(partition, _ -> new TreeMap<>())
                 .merge(next.leaderEpoch(), min, Math::max);
-        if (next.isr().size() >= min && !next.elr().equals(next.tornTails())) {
+        var others = new HashSet<>(next.elr());
+        others.removeAll(next.tornTails());
+        others.removeAll(restartedElrMembers.getOrDefault(partition, Set.of()));
+        if (next.isr().size() >= min && !others.isEmpty()) {
             fail("K1", "there is an ELR although " + min + " in-sync replicas suffice", last, next);
         }
     }

@@ -253,7 +253,7 @@ final class SimBroker {
         public void reportIncompleteLeader(
                 TopicIdPartition partition, ReplicaEffect.ReportIncompleteLeader kept) {
             engine.trace(node.id() + " p" + partition.partition() + " " + kept);
-            on(new LifecycleEvent.LeaderLacksRecords(partition, kept.leaderEpoch()));
+            on(new LifecycleEvent.LeaderLacksRecords(partition, kept));
         }
     }
 

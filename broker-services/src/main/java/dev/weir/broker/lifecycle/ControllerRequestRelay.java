@@ -51,8 +51,8 @@ public final class ControllerRequestRelay implements ReplicaControllerChannel {
 
     @Override
     public void reportIncompleteLeader(
-            TopicIdPartition partition, ReplicaEffect.ReportIncompleteLeader kept) {
-        target.accept(new LifecycleEvent.LeaderLacksRecords(partition, kept.leaderEpoch()));
+            TopicIdPartition partition, ReplicaEffect.ReportIncompleteLeader report) {
+        target.accept(new LifecycleEvent.LeaderLacksRecords(partition, report));
     }
 
     /// Reports that a data directory has failed.

@@ -225,7 +225,8 @@ final class FrameReader {
                             id,
                             leaderEpoch,
                             (int) numbers[Diverged.EPOCH_PLUS_ONE_FIELD_NUMBER] - 1,
-                            numbers[Diverged.END_OFFSET_FIELD_NUMBER]);
+                            numbers[Diverged.END_OFFSET_FIELD_NUMBER],
+                            numbers[Diverged.LOG_END_FIELD_NUMBER] != 0);
             case ToFollower.RESET_FIELD_NUMBER ->
                     new ReplicaMessage.Reset(
                             id,

@@ -175,7 +175,8 @@ final class FrameWriter {
                             + int64(Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER, creditPlusOne(ack));
             case ReplicaMessage.Diverged diverged ->
                     int32(Diverged.EPOCH_PLUS_ONE_FIELD_NUMBER, diverged.epoch() + 1)
-                            + int64(Diverged.END_OFFSET_FIELD_NUMBER, diverged.endOffset());
+                            + int64(Diverged.END_OFFSET_FIELD_NUMBER, diverged.endOffset())
+                            + int32(Diverged.LOG_END_FIELD_NUMBER, diverged.isLogEnd() ? 1 : 0);
             case ReplicaMessage.Reset reset ->
                     int64(Reset.LOG_START_FIELD_NUMBER, reset.logStart())
                             + nested(
@@ -219,6 +220,7 @@ final class FrameWriter {
             case ReplicaMessage.Diverged diverged -> {
                 out.writeInt32(Diverged.EPOCH_PLUS_ONE_FIELD_NUMBER, diverged.epoch() + 1);
                 out.writeInt64(Diverged.END_OFFSET_FIELD_NUMBER, diverged.endOffset());
+                out.writeBool(Diverged.LOG_END_FIELD_NUMBER, diverged.isLogEnd());
             }
             case ReplicaMessage.Reset reset -> {
                 out.writeInt64(Reset.LOG_START_FIELD_NUMBER, reset.logStart());

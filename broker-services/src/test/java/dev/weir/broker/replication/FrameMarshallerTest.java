@@ -114,7 +114,7 @@ class FrameMarshallerTest {
                         written(
                                 FROM_LEADER,
                                 List.of(
-                                        new ReplicaMessage.Diverged(SESSION, 2, 7, 8),
+                                        new ReplicaMessage.Diverged(SESSION, 2, 7, 8, true),
                                         new ReplicaMessage.Reset(SESSION, 2, 6, history, states),
                                         TestReplicaMessages.push(11, batches),
                                         TestReplicaMessages.push(12, PushedBatches.NONE),
@@ -144,7 +144,7 @@ class FrameMarshallerTest {
                         TestReplicaMessages.ack(Long.MAX_VALUE));
         List<ReplicaMessage> toFollower =
                 List.of(
-                        new ReplicaMessage.Diverged(SESSION, 2, -1, 0),
+                        new ReplicaMessage.Diverged(SESSION, 2, -1, 0, true),
                         new ReplicaMessage.Reset(
                                 SESSION, 2, 6, ByteBuffer.allocate(3), ByteBuffer.allocate(0)),
                         TestReplicaMessages.push(0, PushedBatches.NONE),

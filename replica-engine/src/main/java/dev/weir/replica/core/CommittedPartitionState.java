@@ -60,6 +60,12 @@ final class CommittedPartitionState {
         return elr;
     }
 
+    /// Returns whether the leader is the only ISR member while the ELR has members, so that no
+    /// record can be committed.
+    boolean isLeaderAloneWithElr() {
+        return isr.size() == 1 && !elr.isEmpty();
+    }
+
     boolean fsyncUnconfirmed() {
         return fsyncUnconfirmed;
     }

@@ -223,7 +223,11 @@ final class FollowerSessionManager {
             }
             case LogDivergenceResult.Diverged(int epoch, long endOffset) -> {
                 recordMissingCommitted(follower, open, endOffset);
-                send(follower, new ReplicaMessage.Diverged(session, leaderEpoch, epoch, endOffset));
+                boolean isLogEnd = endOffset == context.ends().assigned();
+                send(
+                        follower,
+                        new ReplicaMessage.Diverged(
+                                session, leaderEpoch, epoch, endOffset, isLogEnd));
             }
             case LogDivergenceResult.ResetRequired _ -> {
                 recordMissingCommitted(follower, open, log.logStartOffset());

@@ -76,8 +76,10 @@ final class FollowerState implements EpochState {
     private int failures;
     private long openTimeoutMs = OPEN_TIMEOUT_MS;
 
-    /// The number of consecutive truncations that were rejected because they would have removed
-    /// committed records.
+    /// The offset of the last rejected truncation.
+    private long rejectedOffset;
+
+    /// The number of consecutive truncations that were rejected.
     private int rejectedTruncations;
 
     /// Starts following the current leader and opens a session immediately.
@@ -156,16 +158,17 @@ final class FollowerState implements EpochState {
         failures++;
     }
 
-    /// Rejects a truncation that would remove committed records. The replica keeps its log,
+    /// Rejects a truncation that may remove committed records. The replica keeps its log,
     /// acknowledges nothing and keeps reporting the leader to the controller until the leader
     /// changes.
     ///
-    /// @param truncationOffset the offset from which the leader lacks committed records
+    /// @param truncationOffset the offset from which the leader lacks records
     private void rejectTruncation(long truncationOffset) {
         session = null;
         var backoffMs = MIN_AHEAD_BACKOFF_MS << Math.min(rejectedTruncations, 10);
         nextActionMs = context.nowMs() + Math.min(backoffMs, MAX_AHEAD_BACKOFF_MS);
         rejectedTruncations++;
+        rejectedOffset = truncationOffset;
         context.emit(
                 new ReplicaEffect.ReportIncompleteLeader(
                         leaderId, leaderEpoch, truncationOffset, context.highWatermark().offset()));
@@ -174,7 +177,7 @@ final class FollowerState implements EpochState {
     /// Returns whether this replica has stopped replicating because it has committed records that
     /// its leader lacks.
     boolean isAheadOfLeader() {
-        return rejectedTruncations > 0;
+        return rejectedTruncations > 0 && rejectedOffset < context.highWatermark().offset();
     }
 
     @Override
@@ -251,13 +254,26 @@ final class FollowerState implements EpochState {
             fail();
             return;
         }
-        if (!context.mayTruncateTo(truncationOffset)) {
+        if (!context.mayTruncateTo(truncationOffset) || shouldReplaceLeader(diverged)) {
             rejectTruncation(truncationOffset);
             return;
         }
         session = null;
         truncating = true;
         context.emit(new ReplicaEffect.TruncateTo(truncationOffset));
+    }
+
+    /// Returns whether this replica should lead instead of truncating its log.
+    ///
+    /// A leader that was elected from the ELR may have lost its last records without a trace, and
+    /// this replica's high watermark may be too old to show that. If this replica is in the ELR too
+    /// and has the longer log, it can lead without losing anything (ADR 0046).
+    private boolean shouldReplaceLeader(ReplicaMessage.Diverged diverged) {
+        var committed = context.committed();
+        return diverged.isLogEnd()
+                && committed.isLeaderAloneWithElr()
+                && committed.elr().contains(context.nodeId())
+                && context.log().latestEpoch() >= committed.uncleanEpoch();
     }
 
     /// Returns the end offset of a leader epoch in this log, exclusive.

@@ -17,7 +17,8 @@ public sealed interface ProduceOutcome {
     ///   may or may not survive; only a retry with the same sequence resolves this
     record Rejected(NotLeaderHint hint, boolean outcomeUnknown) implements ProduceOutcome {}
 
-    /// NOT_ENOUGH_REPLICAS: the ISR is smaller than the topic requires for `acks=all`.
+    /// NOT_ENOUGH_REPLICAS: the ISR is smaller than the topic requires for `acks=all`, or a new
+    /// leader still waits for the ELR to compare logs.
     record NotEnoughReplicas(int isrCount, int minInsyncReplicas) implements ProduceOutcome {}
 
     /// CORRUPT_BATCH: the data is not exactly one valid batch.

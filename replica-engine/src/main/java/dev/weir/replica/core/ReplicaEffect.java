@@ -113,14 +113,20 @@ public sealed interface ReplicaEffect {
     record ReportAbortAfterUncleanElection(long producerId, long firstOffset)
             implements ReplicaEffect {}
 
-    /// Reports to the controller and to operators that the leader lacks committed records although
-    /// there was no unclean election. This replica keeps the records. Emitted repeatedly while the
-    /// condition lasts.
+    /// Reports to the controller that the leader lacks records that are or may be committed,
+    /// although there was no unclean election. This replica keeps the records. Emitted repeatedly
+    /// while the condition lasts.
     ///
     /// @param leaderEnd the offset from which the leader lacks the records
     /// @param highWatermark this replica's high watermark
     record ReportIncompleteLeader(int leaderId, int leaderEpoch, long leaderEnd, long highWatermark)
-            implements ReplicaEffect {}
+            implements ReplicaEffect {
+
+        /// Returns whether none of the records is known to be committed.
+        public boolean isLossUncertain() {
+            return leaderEnd >= highWatermark;
+        }
+    }
 
     /// Deletes the records below an offset, which the leader no longer retains. No completion event
     /// is required.

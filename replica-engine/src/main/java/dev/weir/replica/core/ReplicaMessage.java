@@ -135,7 +135,13 @@ public sealed interface ReplicaMessage {
     ///   epoch, or -1 if there is none
     /// @param endOffset the end offset of that epoch on the leader, exclusive, or the leader's log
     ///   start offset if there is none
-    record Diverged(ReplicationSessionId session, int leaderEpoch, int epoch, long endOffset)
+    /// @param isLogEnd whether the leader's log ends at `endOffset`
+    record Diverged(
+            ReplicationSessionId session,
+            int leaderEpoch,
+            int epoch,
+            long endOffset,
+            boolean isLogEnd)
             implements ToFollower {}
 
     /// Instructs the follower to discard its log, restart it at `logStart` with the given state,

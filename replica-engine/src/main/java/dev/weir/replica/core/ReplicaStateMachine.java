@@ -300,6 +300,7 @@ public final class ReplicaStateMachine {
                     latestEpoch <= role.leaderEpoch(),
                     "the log has a later leader epoch than this new leader",
                     latestEpoch);
+            produceProcessor.onElected();
             var leader = new LeaderState(context);
             leader.onImage(context.config(), false);
             return leader;

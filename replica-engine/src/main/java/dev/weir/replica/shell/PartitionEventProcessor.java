@@ -443,7 +443,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     }
 
     private void reportIncompleteLeader(ReplicaEffect.ReportIncompleteLeader report) {
-        if (report.leaderEpoch() != lastReportedEpoch) {
+        if (!report.isLossUncertain() && report.leaderEpoch() != lastReportedEpoch) {
             lastReportedEpoch = report.leaderEpoch();
             LOG.atWarn()
                     .addKeyValue("partition", log.partition())

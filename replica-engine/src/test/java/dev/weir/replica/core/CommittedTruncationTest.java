@@ -36,7 +36,11 @@ class CommittedTruncationTest {
     /// @param uncleanEpoch the last leader epoch whose leader may have started without committed
     ///   records
     private ReplicationSessionId follow(int leaderEpoch, int uncleanEpoch) {
-        var members = List.of(OTHER, NODE);
+        return follow(leaderEpoch, uncleanEpoch, List.of(OTHER, NODE), List.of());
+    }
+
+    private ReplicationSessionId follow(
+            int leaderEpoch, int uncleanEpoch, List<Integer> isr, List<Integer> elr) {
         follower.image(
                 AssignmentBuilder.of(
                                 Stream.of(OTHER, NODE)
@@ -50,7 +54,8 @@ class CommittedTruncationTest {
                                         .toList())
                         .leader(OTHER)
                         .epochs(leaderEpoch, leaderEpoch)
-                        .isr(members)
+                        .isr(isr)
+                        .elr(elr)
                         .uncleanEpoch(uncleanEpoch)
                         .build(),
                 config(Durability.FSYNC, 1));
@@ -59,7 +64,7 @@ class CommittedTruncationTest {
 
     private void diverged(int uncleanEpoch, long end) {
         var session = follow(5, uncleanEpoch);
-        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, end));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, end, false));
     }
 
     private void truncateTo(long end) {
@@ -90,6 +95,35 @@ class CommittedTruncationTest {
     }
 
     @Test
+    void elrMemberWithTheLongerLogAsksToLeadInsteadOfTruncating() {
+        var session = follow(5, 0, List.of(OTHER), List.of(NODE));
+
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 7, true));
+
+        assertThat(follower.take(ReplicaEffect.ReportIncompleteLeader.class))
+                .singleElement()
+                .matches(ReplicaEffect.ReportIncompleteLeader::isLossUncertain);
+        assertThat(follower.take(ReplicaEffect.TruncateTo.class)).isEmpty();
+        assertThat(follower.replica.view().isAheadOfLeader()).as("not a finding").isFalse();
+    }
+
+    @Test
+    void elrMemberTruncatesUncommittedRecordsForALeaderThatHasLaterOnes() {
+        var session = follow(5, 0, List.of(OTHER), List.of(NODE));
+
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 7, false));
+
+        truncateTo(7);
+    }
+
+    @Test
+    void isrMemberTruncatesUncommittedRecordsAfterAFailover() {
+        follower.receive(OTHER, new ReplicaMessage.Diverged(follow(5, 0), 5, 3, 7, true));
+
+        truncateTo(7);
+    }
+
+    @Test
     void rejectsResetBelowHighWatermark() {
         follower.receive(OTHER, reset(follow(5, 0), 4));
         assertKeepsLog(4);
@@ -111,7 +145,7 @@ class CommittedTruncationTest {
             follower.tick(1);
             var again = follower.sent(ReplicaMessage.OpenSession.class).getLast();
             assertThat(again.highWatermark()).isEqualTo(6);
-            follower.receive(OTHER, new ReplicaMessage.Diverged(again.session(), 5, 3, 4));
+            follower.receive(OTHER, new ReplicaMessage.Diverged(again.session(), 5, 3, 4, false));
             assertKeepsLog(4);
         }
     }

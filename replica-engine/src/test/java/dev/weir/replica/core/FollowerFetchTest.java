@@ -87,7 +87,7 @@ class FollowerFetchTest {
         follower.image(
                 assignment(OTHER, 6, 6, List.of(OTHER, NODE), List.of(OTHER, NODE)),
                 config(Durability.FSYNC, 1));
-        follower.receive(OTHER, new ReplicaMessage.Diverged(opened(), 6, 3, 7));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(opened(), 6, 3, 7, false));
         assertThat(follower.take(ReplicaEffect.TruncateTo.class)).hasSize(1);
 
         follower.log.firstOpenOffset = Long.MAX_VALUE;

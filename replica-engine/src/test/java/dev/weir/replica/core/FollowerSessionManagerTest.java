@@ -80,7 +80,7 @@ class FollowerSessionManagerTest {
         leader.open(OTHER, 7, 1, 5, 1);
 
         assertThat(leader.sent(ReplicaMessage.Diverged.class))
-                .containsExactly(new ReplicaMessage.Diverged(session(OTHER, 7), 1, 1, 3));
+                .containsExactly(new ReplicaMessage.Diverged(session(OTHER, 7), 1, 1, 3, true));
         assertThat(startedPushes()).isEmpty();
     }
 

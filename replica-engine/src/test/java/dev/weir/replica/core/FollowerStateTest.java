@@ -367,8 +367,8 @@ class FollowerStateTest {
         push(older, 9, 1, 9);
         push(earlierIncarnation, 9, 1, 9);
         follower.receive(3, new ReplicaMessage.Push(session, 5, 9, batches(1), 9, 0));
-        follower.receive(OTHER, new ReplicaMessage.Diverged(older, 5, 2, 4));
-        follower.receive(OTHER, new ReplicaMessage.Diverged(earlierIncarnation, 5, 2, 4));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(older, 5, 2, 4, false));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(earlierIncarnation, 5, 2, 4, false));
 
         assertThat(logEnd()).isEqualTo(9);
         assertThat(follower.highWatermark()).isEqualTo(2);
@@ -464,7 +464,7 @@ class FollowerStateTest {
     void truncatesToSmallerEpochEndAndReopens() {
         var session = follow(Durability.FSYNC, true).session();
 
-        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 2, 7));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 2, 7, false));
         assertThat(follower.take(ReplicaEffect.TruncateTo.class))
                 .containsExactly(new ReplicaEffect.TruncateTo(4));
         assertThat(opensNothing()).isTrue();
@@ -483,7 +483,7 @@ class FollowerStateTest {
     void truncationClearsEarlierDiskFullRejection() {
         var session = follow(Durability.FSYNC, true).session();
         follower.step(new ReplicaEvent.FlushRejected("no room"));
-        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 2, 7));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 2, 7, false));
         follower.log.epochs = follower.log.epochs.truncateFromEnd(4);
         follower.endOffset = 4;
 
@@ -500,7 +500,7 @@ class FollowerStateTest {
     void truncatesToLeaderEpochEndWhenSmaller() {
         var session = follow(Durability.FSYNC, true).session();
 
-        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 6));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 6, false));
 
         assertThat(follower.take(ReplicaEffect.TruncateTo.class))
                 .containsExactly(new ReplicaEffect.TruncateTo(6));
@@ -513,7 +513,7 @@ class FollowerStateTest {
         nothingCommitted.image(ledBy(OTHER, 5, 5, true), config(Durability.FSYNC, 1));
         var session = nothingCommitted.sent(ReplicaMessage.OpenSession.class).getFirst().session();
 
-        nothingCommitted.receive(OTHER, new ReplicaMessage.Diverged(session, 5, -1, 0));
+        nothingCommitted.receive(OTHER, new ReplicaMessage.Diverged(session, 5, -1, 0, false));
 
         assertThat(nothingCommitted.take(ReplicaEffect.TruncateTo.class))
                 .containsExactly(new ReplicaEffect.TruncateTo(0));
@@ -522,11 +522,11 @@ class FollowerStateTest {
     @Test
     void ignoresMessagesWhileTruncating() {
         var session = follow(Durability.FSYNC, true).session();
-        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 6));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 6, false));
         follower.take(ReplicaEffect.TruncateTo.class);
 
         push(session, 9, 1, 9);
-        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 2, 4));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 2, 4, false));
         follower.step(new ReplicaEvent.LinkBroken(OTHER, ReplicationLane.IN_SYNC));
         follower.tick(10_000);
 
@@ -542,7 +542,7 @@ class FollowerStateTest {
         var session = follow(Durability.FSYNC, true).session();
         push(session, 9, 1, 2);
 
-        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 6));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 6, false));
         follower.receive(
                 OTHER,
                 new ReplicaMessage.Reset(
@@ -577,7 +577,7 @@ class FollowerStateTest {
     @Test
     void defersLeadershipUntilTruncationCompletes() {
         var session = follow(Durability.FSYNC, true).session();
-        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 6));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 6, false));
 
         follower.image(ledBy(NODE, 6, 6, true), config(Durability.FSYNC, 1));
         follower.produce("early", plain(1), Acks.ALL);
@@ -593,7 +593,7 @@ class FollowerStateTest {
     @Test
     void truncationThatRaisesLogEndViolatesInvariant() {
         var session = follow(Durability.FSYNC, true).session();
-        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 6));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 6, false));
 
         assertThatThrownBy(() -> follower.step(new ReplicaEvent.Truncated(10)))
                 .isInstanceOf(IllegalStateException.class);
@@ -622,7 +622,7 @@ class FollowerStateTest {
     void divergenceThatRemovesNothingEndsSessionWithBackoff() {
         var session = follow(Durability.FSYNC, true).session();
 
-        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 9));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 9, false));
 
         assertThat(follower.replica.isFollowingIn(session)).isFalse();
         assertThat(follower.otherEffects).isEmpty();
@@ -657,7 +657,7 @@ class FollowerStateTest {
     @Test
     void closeDuringTruncationStartsNoNewSession() {
         var session = follow(Durability.FSYNC, true).session();
-        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 6));
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 6, false));
         assertThat(follower.replica.view().wantsTicks()).isFalse();
 
         follower.step(new ReplicaEvent.Close());

@@ -353,6 +353,9 @@ final class ReplicaGroupSimulation {
                             "c",
                             () -> controller.confirm(node.id, incarnation, report));
                 }
+                case ReplicaEffect.ReportIncompleteLeader report when report.isLossUncertain() ->
+                        scheduler.send(
+                                node.id, 0, "c", () -> controller.replaceLeader(node.id, report));
                 case ReplicaEffect.ReportIncompleteLeader retained ->
                         throw ReplicaGroupInvariants.violation(
                                 "a leader lacks committed records: " + retained);

@@ -124,6 +124,22 @@ class ReplicaStateMachineTest {
     }
 
     @Test
+    void leaderFromTheElrAppendsNothingUntilTheOtherMembersHadTimeToCompareLogs() {
+        var replica = new ReplicaHarness();
+        var alone = assignment(NODE, 1, 1, List.of(NODE, OTHER, 3), List.of(NODE));
+        replica.image(
+                AssignmentBuilder.from(alone).elr(List.of(OTHER)).build(),
+                config(Durability.FSYNC, 2));
+
+        replica.produce("early", plain(1), Acks.LEADER);
+        replica.tick(ProduceProcessor.ELR_COMPARISON_TIMEOUT_MS);
+        replica.produce("late", plain(1), Acks.LEADER);
+
+        assertThat(replica.outcome("early")).contains(new ProduceOutcome.NotEnoughReplicas(1, 2));
+        assertThat(replica.receipt("late").baseOffset()).isZero();
+    }
+
+    @Test
     void minIsrIsCappedAtReplicaCount() {
         var replica = new ReplicaHarness();
         replica.image(alone(1), config(Durability.REPLICATED, 3));

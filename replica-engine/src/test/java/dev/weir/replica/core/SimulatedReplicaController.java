@@ -115,6 +115,13 @@ final class SimulatedReplicaController {
         }
     }
 
+    /// Elects an ELR member that has reported a longer log than the leader's.
+    void replaceLeader(int node, ReplicaEffect.ReportIncompleteLeader report) {
+        if (report.leaderEpoch() == leaderEpoch && elr.contains(node) && live.contains(node)) {
+            electFromElr(node);
+        }
+    }
+
     void setDurability(Durability next) {
         durability = next;
         unconfirmed = next == Durability.FSYNC;
@@ -159,13 +166,17 @@ final class SimulatedReplicaController {
         }
         for (var node : List.copyOf(elr)) {
             if (live.contains(node)) {
-                elr.addAll(isr);
-                elr.remove(node);
-                isr = new TreeSet<>(Set.of(node));
-                lead(node);
+                electFromElr(node);
                 return;
             }
         }
+    }
+
+    private void electFromElr(int node) {
+        elr.addAll(isr);
+        elr.remove(node);
+        isr = new TreeSet<>(Set.of(node));
+        lead(node);
     }
 
     private void lead(int node) {

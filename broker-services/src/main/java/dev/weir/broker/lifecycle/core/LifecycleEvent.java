@@ -38,9 +38,10 @@ public sealed interface LifecycleEvent {
     record FsyncCovered(TopicIdPartition partition, ReplicaEffect.ConfirmFsync confirmation)
             implements LifecycleEvent {}
 
-    /// A follower has committed records that the leader of `leaderEpoch` lacks. The result appears
-    /// in a later image.
-    record LeaderLacksRecords(TopicIdPartition partition, int leaderEpoch)
+    /// A follower has records that the leader of `leaderEpoch` lacks. The result appears in a later
+    /// image.
+    record LeaderLacksRecords(
+            TopicIdPartition partition, ReplicaEffect.ReportIncompleteLeader report)
             implements LifecycleEvent {}
 
     /// The complete set of faulty replicas in working directories. Sent whenever it changes.

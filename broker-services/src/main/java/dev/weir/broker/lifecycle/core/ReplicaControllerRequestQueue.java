@@ -72,11 +72,15 @@ final class ReplicaControllerRequestQueue {
             effects.add(calls.register(command(confirmation), purpose, nowMs));
         }
         while (inFlight < maxInFlight && !incompleteLeaderReports.isEmpty()) {
-            var report = incompleteLeaderReports.pollFirstEntry().getValue();
+            var event = incompleteLeaderReports.pollFirstEntry().getValue();
             inFlight++;
             var command =
                     new ControllerCommand.ReportIncompleteLeader(
-                            report.partition(), nodeId, incarnation, report.leaderEpoch());
+                            event.partition(),
+                            nodeId,
+                            incarnation,
+                            event.report().leaderEpoch(),
+                            event.report().isLossUncertain());
             effects.add(
                     calls.register(
                             command, new PendingControllerCalls.Purpose.PartitionReport(), nowMs));

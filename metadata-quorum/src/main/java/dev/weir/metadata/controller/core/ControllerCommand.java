@@ -380,13 +380,18 @@ public sealed interface ControllerCommand {
             SortedSet<Integer> covered)
             implements ControllerCommand {}
 
-    /// Reports that a leader lacks records that the calling follower knows to be committed,
-    /// although there was no unclean election. The result is [CommandResult.PartitionUpdated].
+    /// Reports that a leader lacks records that the calling follower has, although there was no
+    /// unclean election. The result is [CommandResult.PartitionUpdated].
     ///
     /// @param nodeId the reporting follower
     /// @param leaderEpoch the epoch of the leader that lacks the records
+    /// @param isLossUncertain whether the follower does not know if those records are committed
     record ReportIncompleteLeader(
-            TopicIdPartition partition, int nodeId, UUID incarnation, int leaderEpoch)
+            TopicIdPartition partition,
+            int nodeId,
+            UUID incarnation,
+            int leaderEpoch,
+            boolean isLossUncertain)
             implements ControllerCommand {}
 
     /// Reports the log ends of replicas that were removed from the ISR or ELR after an unclean

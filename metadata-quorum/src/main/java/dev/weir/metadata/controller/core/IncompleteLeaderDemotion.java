@@ -14,6 +14,9 @@ import java.util.OptionalInt;
 /// ([ReportIncompleteLeader]). The controller removes the leader from the ISR and ELR and elects
 /// that follower. The former leader then catches up as a follower.
 ///
+/// If the follower does not know whether the records are committed, the leader is probably
+/// complete. It then stays in the ELR, and is replaced only by a follower that is live.
+///
 /// Only reports from ISR or ELR members are accepted. Such a member keeps the high watermark from
 /// advancing, so demoting the leader loses nothing. Any other replica may itself lack records that
 /// the leader has committed since, so an operator has to choose.
@@ -53,6 +56,10 @@ final class IncompleteLeaderDemotion {
                     Code.INELIGIBLE_REPLICA,
                     "node " + command.nodeId() + " is not a follower in the ISR or ELR");
         }
+        if (command.isLossUncertain() && !context.isLive(id, state, command.nodeId())) {
+            return ControllerDecision.reject(
+                    Code.INELIGIBLE_REPLICA, "node " + command.nodeId() + " cannot lead now");
+        }
         var next =
                 PartitionTransitions.asSingleChange(
                         state, electReporter(id, state, command, context));
@@ -66,7 +73,11 @@ final class IncompleteLeaderDemotion {
             PartitionState state,
             ReportIncompleteLeader command,
             DecisionContext context) {
-        var next = PartitionTransitions.withoutReplica(state, state.leader().orElseThrow());
+        int leader = state.leader().orElseThrow();
+        var next =
+                command.isLossUncertain()
+                        ? PartitionTransitions.moveToElr(state, leader)
+                        : PartitionTransitions.withoutReplica(state, leader);
         var nodeId = command.nodeId();
         if (!context.isLive(id, state, nodeId)) {
             return PartitionLeaderElector.targetState(

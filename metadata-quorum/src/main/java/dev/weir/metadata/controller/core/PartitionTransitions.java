@@ -67,20 +67,23 @@ final class PartitionTransitions {
         return withMembers(before, List.of(), List.of(), inReplicaOrder(before, recovering));
     }
 
-    /// Moves a member of the ISR or ELR to the ELR, and records that its log has a torn tail. A
-    /// leader commits nothing while the ELR has members, so the log lacks nothing but that tail.
-    static PartitionState markTornTail(PartitionState before, int nodeId) {
+    /// Moves a member of the ISR or ELR to the ELR. A leader commits nothing while the ELR has
+    /// members, so the replica misses no further committed record.
+    static PartitionState moveToElr(PartitionState before, int nodeId) {
         var elr = new ArrayList<>(before.elr());
         elr.add(nodeId);
+        return withMembers(
+                before,
+                minus(before.isr(), nodeId),
+                inReplicaOrder(before, elr),
+                before.recovering());
+    }
+
+    /// Like [#moveToElr], and records that the replica's log has a torn tail.
+    static PartitionState markTornTail(PartitionState before, int nodeId) {
         var tornTails = new ArrayList<>(before.tornTails());
         tornTails.add(nodeId);
-        var next =
-                withMembers(
-                        before,
-                        minus(before.isr(), nodeId),
-                        inReplicaOrder(before, elr),
-                        before.recovering());
-        return next.toBuilder().tornTails(tornTails).build();
+        return moveToElr(before, nodeId).toBuilder().tornTails(tornTails).build();
     }
 
     /// Makes `nodeId` the leader and only ISR member. The old ISR moves to the ELR, unless

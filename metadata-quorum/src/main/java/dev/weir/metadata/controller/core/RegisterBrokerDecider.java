@@ -37,6 +37,8 @@ import java.util.UUID;
 ///   the page cache and the machine has rebooted (KIP-966). [LogComparison] elects one of those
 ///   replicas if no other member is left.
 /// - A member whose journal ended in an invalid frame is marked as having a torn tail.
+/// - Any other member moves to the ELR, unless it is the only one. Its log may have lost its end
+///   without a trace, so it must not commit records before a second member has matched it.
 /// - A failed directory is restored if the process has it open, which means that an operator
 ///   re-enabled it.
 /// - A directory that is unavailable to this process is marked as failed until a later process
@@ -170,6 +172,8 @@ final class RegisterBrokerDecider {
                     && state.mustRecordTornTail(nodeId)
                     && registered.image().featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL) {
                 next = PartitionTransitions.markTornTail(next, nodeId);
+            } else if (state.isr().size() + state.elr().size() > 1) {
+                next = PartitionTransitions.moveToElr(next, nodeId);
             }
         }
         if (state.isLedBy(nodeId)) {

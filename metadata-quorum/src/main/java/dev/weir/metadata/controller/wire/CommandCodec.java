@@ -359,6 +359,7 @@ public final class CommandCodec {
                 .setPartition(proto(command.partition()))
                 .setBroker(process(command.nodeId(), command.incarnation()))
                 .setLeaderEpoch(command.leaderEpoch())
+                .setLossUncertain(command.isLossUncertain())
                 .build();
     }
 
@@ -367,7 +368,8 @@ public final class CommandCodec {
                 partition(message.getPartition()),
                 nodeId(message.getBroker()),
                 incarnation(message.getBroker()),
-                nonNegative(message.getLeaderEpoch(), "leader epoch"));
+                nonNegative(message.getLeaderEpoch(), "leader epoch"),
+                message.getLossUncertain());
     }
 
     private static ReportLogEnds ends(ControllerCommand.ReportLogEnds command) {

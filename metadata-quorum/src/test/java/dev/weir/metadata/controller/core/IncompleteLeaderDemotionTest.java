@@ -37,7 +37,7 @@ class IncompleteLeaderDemotionTest {
     }
 
     private static ReportIncompleteLeader report(int node, int leaderEpoch) {
-        return new ReportIncompleteLeader(P0, node, incarnation(node), leaderEpoch);
+        return new ReportIncompleteLeader(P0, node, incarnation(node), leaderEpoch, false);
     }
 
     private static ControllerDecision decide(ClusterImage image, ReportIncompleteLeader report) {
@@ -68,6 +68,22 @@ class IncompleteLeaderDemotionTest {
     }
 
     @Test
+    void leaderWhoseLossIsUncertainStaysEligibleAndYieldsOnlyToALiveFollower() {
+        var image = image(partition(3, List.of(1), List.of(2, 3)));
+        var report = new ReportIncompleteLeader(P0, 2, incarnation(2), 5, true);
+
+        var state = after(image, report);
+
+        assertThat(state.leader()).hasValue(2);
+        assertThat(state.elr()).containsExactly(1, 3);
+        assertThat(
+                        rejectionCode(
+                                IncompleteLeaderDemotion.decide(
+                                        report, ControllerFixtures.context(image, 1))))
+                .isEqualTo(Code.INELIGIBLE_REPLICA);
+    }
+
+    @Test
     void demotesTwoStaleReplicasInSuccession() {
         var image = image(partition(3, List.of(1, 2, 3), List.of()));
         var second = image.with(accepted(decide(image, report(2, 5))).records());
@@ -89,7 +105,7 @@ class IncompleteLeaderDemotionTest {
     @Test
     void rejectsReportWithStaleEpochOrIncarnation() {
         var image = image(partition(3, List.of(1, 2, 3), List.of()));
-        var other = new ReportIncompleteLeader(P0, 2, new UUID(9, 9), 5);
+        var other = new ReportIncompleteLeader(P0, 2, new UUID(9, 9), 5, false);
 
         assertThat(rejectionCode(decide(image, report(2, 4)))).isEqualTo(Code.FENCED_LEADER_EPOCH);
         assertThat(rejectionCode(decide(image, other))).isEqualTo(Code.STALE_INCARNATION);
