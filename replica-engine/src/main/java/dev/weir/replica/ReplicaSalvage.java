@@ -44,7 +44,8 @@ public interface ReplicaSalvage {
     /// Replaces the replica's log according to a plan made from the last [#scan], and opens it.
     /// Durable on completion. Fails if the partition has had a leader since the scan.
     ///
-    /// @param leaderEpoch the partition's epoch before the scan
+    /// @param leaderEpoch the epoch in which the partition must be without a leader; the replica
+    ///   waits until it has applied that epoch
     /// @param replicas returns the other replicas by node id, as this replica reaches them
     CompletableFuture<Void> rebuild(
             int leaderEpoch, SalvagePlan plan, IntFunction<ReplicaSalvage> replicas);

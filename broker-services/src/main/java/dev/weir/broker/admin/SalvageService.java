@@ -18,9 +18,11 @@ import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.ReplicaSalvage;
 
@@ -43,8 +45,9 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
-/// Recovers a partition whose replicas have all lost files (ADR 0026). It scans the replicas, has
-/// one of them rebuild its log from all intact records, and elects that replica as the leader.
+/// Recovers a partition whose replicas have all lost files (ADR 0026). It scans the replicas,
+/// records the possible loss in the metadata, has one replica rebuild its log from all intact
+/// records, and elects that replica as the leader.
 ///
 /// A partition that has a leader is salvaged only if all its in-sync replicas are corrupt. Its
 /// replicas are then taken offline first.
@@ -254,14 +257,65 @@ public final class SalvageService {
             return plan(state)
                     .thenApply(this::requireAvailable)
                     .thenCompose(
-                            result -> {
-                                int leader = result.plan().nodeId();
-                                var rebuilt =
-                                        nodes.apply(leader)
-                                                .rebuild(state.leaderEpoch(), result.plan(), nodes);
-                                return electAfter(rebuilt, name, id, leader, caller)
-                                        .thenApply(_ -> result);
+                            result -> execute(result.plan(), state).thenApply(_ -> result));
+        }
+
+        private CompletionStage<Void> execute(SalvagePlan plan, PartitionState scanned) {
+            int node = plan.nodeId();
+            return recordLoss(node, scanned)
+                    .thenCompose(
+                            epoch ->
+                                    onEach(
+                                            List.of(node),
+                                            _ -> nodes.apply(node).rebuild(epoch, plan, nodes)))
+                    .thenCompose(_ -> submit(ElectionKind.UNCLEAN, node))
+                    .thenAccept(isChanged -> requireLeader(node, isChanged));
+        }
+
+        /// Records the possible loss in the metadata, so that it is known even if the salvage ends
+        /// right after the rebuild. An older controller cannot do that.
+        ///
+        /// @return the leader epoch that the partition has unless it changed since the scan
+        private CompletionStage<Integer> recordLoss(int node, PartitionState scanned) {
+            if (metadata.image().featureLevel() < FeatureLevelSet.RECOVERY_LEVEL) {
+                return CompletableFuture.completedFuture(scanned.leaderEpoch());
+            }
+            return submit(ElectionKind.BEFORE_SALVAGE, node)
+                    .thenApply(
+                            isChanged -> {
+                                if (!isChanged) {
+                                    throw failure(
+                                            name,
+                                            "it got a leader or changed during the scan; check it"
+                                                    + " with 'weir explain partition'");
+                                }
+                                return scanned.leaderEpoch() + 1;
                             });
+        }
+
+        /// Returns whether the command changed the partition.
+        private CompletionStage<Boolean> submit(ElectionKind kind, int node) {
+            var command =
+                    new ControllerCommand.ElectLeaders(
+                            new TreeSet<>(List.of(id)), kind, OptionalInt.of(node));
+            return submitter
+                    .submit(command, CommandResult.LeadersElected.class, caller)
+                    .thenApply(committed -> committed.result().changed().contains(id));
+        }
+
+        /// The election changes nothing if the partition already has a leader. That may be the
+        /// rebuilt replica, which the controller can elect as soon as its log is open.
+        private void requireLeader(int node, boolean isElected) {
+            var state = metadata.image().topics().partition(id);
+            if (!isElected && state.filter(it -> it.isLedBy(node)).isEmpty()) {
+                throw failure(
+                        name,
+                        "node "
+                                + node
+                                + " rebuilt its log but was not elected, because another replica"
+                                + " became the leader or the partition changed; check it with"
+                                + " 'weir explain partition'");
+            }
         }
 
         /// Runs a step on replicas in parallel, and names the node in a failure.
@@ -363,46 +417,6 @@ public final class SalvageService {
                         + " leader";
         var plan = SalvagePlan.of(sources).orElseThrow(() -> failure(name, cause));
         return new Result(plan, unavailable);
-    }
-
-    private CompletionStage<Void> electAfter(
-            CompletableFuture<Void> rebuilt,
-            String name,
-            TopicIdPartition id,
-            int leader,
-            RequestContext caller) {
-        var election =
-                new ControllerCommand.ElectLeaders(
-                        new TreeSet<>(List.of(id)),
-                        ControllerCommand.ElectionKind.UNCLEAN,
-                        OptionalInt.of(leader));
-        return rebuilt.exceptionally(
-                        cause -> {
-                            throw failure(name, "node " + leader + ": " + message(cause));
-                        })
-                .thenCompose(
-                        _ -> submitter.submit(election, CommandResult.LeadersElected.class, caller))
-                .thenAccept(committed -> requireLeader(name, id, leader, committed.result()));
-    }
-
-    /// The election changes nothing if the partition already has a leader. That may be the rebuilt
-    /// replica, which the controller can elect as soon as its log is open.
-    private void requireLeader(
-            String name, TopicIdPartition id, int node, CommandResult.LeadersElected elected) {
-        if (!elected.changed().contains(id)
-                && metadata.image()
-                        .topics()
-                        .partition(id)
-                        .filter(state -> state.isLedBy(node))
-                        .isEmpty()) {
-            throw failure(
-                    name,
-                    "node "
-                            + node
-                            + " rebuilt its log but was not elected, because another replica became"
-                            + " the leader or the partition changed; check it with 'weir explain"
-                            + " partition'");
-        }
     }
 
     private static String message(Throwable failure) {

@@ -235,6 +235,7 @@ final class LogRepairManager implements AutoCloseable {
             SalvagePlan plan,
             LogRebuilder.RemoteReader remote) {
         var logs = lastScan(id);
+        var _ = partitions.awaitLeaderEpoch(id, leaderEpoch);
         var config = partitions.whileLeaderless(id, leaderEpoch, () -> {}).logConfig();
         if (partitions.find(id).orElse(null) instanceof LocalPartition open) {
             var _ =

@@ -418,8 +418,8 @@ public sealed interface ControllerCommand {
 
     /// Runs a preferred or unclean leader election. The result is [CommandResult.LeadersElected].
     ///
-    /// @param salvagedNode for an unclean election after a salvage, the replica that becomes the
-    ///   leader
+    /// @param salvagedNode the replica that a salvage rebuilds, which its unclean election makes
+    ///   the leader
     record ElectLeaders(
             SortedSet<TopicIdPartition> partitions, ElectionKind kind, OptionalInt salvagedNode)
             implements ControllerCommand {
@@ -614,6 +614,10 @@ public sealed interface ControllerCommand {
         /// Elects any live replica if no ISR or ELR member is live. If the partition already has a
         /// leader, makes the other replicas discard the records that the leader lacks. Can lose
         /// committed records, so only an operator requests it.
-        UNCLEAN
+        UNCLEAN,
+        /// Elects nobody, but prepares a partition without a leader for the rebuild of the salvaged
+        /// node's log: starts an unclean epoch, and makes that replica `recovering` if it is in the
+        /// ISR or ELR. Sent only from feature level 7.
+        BEFORE_SALVAGE
     }
 }

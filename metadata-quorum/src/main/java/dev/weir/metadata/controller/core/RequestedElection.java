@@ -42,10 +42,7 @@ final class RequestedElection {
                             .anyMatch(node -> context.needsSalvage(id, node))) {
                 return salvageRequired(id, context);
             }
-            var next =
-                    command.salvagedNode().isPresent()
-                            ? salvaged(state.get(), command.salvagedNode().getAsInt())
-                            : elect(command.kind(), id, state.get(), context);
+            var next = elect(command, id, state.get(), context);
             if (next.isPresent() && records.size() < ControllerMaintenance.MAX_RECORDS) {
                 var change = PartitionTransitions.asSingleChange(state.get(), next.get());
                 records.add(PartitionChanged.to(id.topicId(), id.partition(), change));
@@ -77,9 +74,21 @@ final class RequestedElection {
                         .formatted(topic, id.partition(), topic, id.partition()));
     }
 
+    /// Records the possible loss while the node's log is still the old one, because the salvage may
+    /// be interrupted once it is rebuilt. The replica also stops counting as complete, so that it
+    /// cannot succeed a complete replica that returns meanwhile.
+    private static Optional<PartitionState> beforeSalvage(PartitionState state, int node) {
+        if (state.leader().isPresent() || !state.replicas().contains(node)) {
+            return Optional.empty();
+        }
+        var next =
+                state.isInIsrOrElr(node) ? PartitionTransitions.markRecovering(state, node) : state;
+        return Optional.of(PartitionTransitions.withUncleanLeader(next, OptionalInt.empty()));
+    }
+
     /// Elects the salvaged replica. If it is still reported as lost, it leads as soon as that
-    /// report is withdrawn. If it was elected as soon as its log was open, the loss is still
-    /// recorded.
+    /// report is withdrawn. Below feature level 7, it may have been elected cleanly as soon as its
+    /// log was open, and the loss is recorded now.
     private static Optional<PartitionState> salvaged(PartitionState state, int node) {
         if (state.isLedBy(node) && state.uncleanEpoch() < state.leaderEpoch()) {
             return Optional.of(PartitionTransitions.withUncleanLeader(state, state.leader()));
@@ -90,10 +99,19 @@ final class RequestedElection {
     }
 
     private static Optional<PartitionState> elect(
-            ElectionKind kind, TopicIdPartition id, PartitionState state, DecisionContext context) {
-        return switch (kind) {
+            ElectLeaders command,
+            TopicIdPartition id,
+            PartitionState state,
+            DecisionContext context) {
+        var node = command.salvagedNode();
+        return switch (command.kind()) {
             case PREFERRED -> preferred(id, state, context);
-            case UNCLEAN -> unclean(id, state, context);
+            case UNCLEAN ->
+                    node.isPresent()
+                            ? salvaged(state, node.getAsInt())
+                            : unclean(id, state, context);
+            case BEFORE_SALVAGE ->
+                    node.isPresent() ? beforeSalvage(state, node.getAsInt()) : Optional.empty();
         };
     }
 

@@ -184,6 +184,49 @@ class FaultyReplicaTrackerTest {
         assertThat(state.uncleanEpoch()).isEqualTo(state.leaderEpoch());
     }
 
+    @Test
+    void replicaThatIsAboutToBeRebuiltLeadsOnlyAfterAnUncleanElection() {
+        var offline =
+                PartitionTransitions.withLeader(
+                        partition(3, List.of(1), List.of()), OptionalInt.empty());
+
+        var prepared = beforeSalvage(offline);
+
+        assertThat(prepared.leader()).isEmpty();
+        assertThat(prepared.uncleanEpoch()).isEqualTo(offline.leaderEpoch() + 1);
+        assertThat(reconciled(ReplicaFault.LOST, prepared, 1)).isEqualTo(prepared);
+        var elected = reconciled(ReplicaFault.LOST, prepared, 2);
+        assertThat(elected.leader()).hasValue(1);
+        assertThat(elected.uncleanEpoch()).isEqualTo(elected.leaderEpoch());
+    }
+
+    @Test
+    void rebuiltReplicaDoesNotLeadInPlaceOfAnotherMember() {
+        var offline =
+                PartitionTransitions.withLeader(
+                        partition(3, List.of(1, 2), List.of()), OptionalInt.empty());
+
+        assertThat(reconciled(ReplicaFault.LOST, beforeSalvage(offline), 2).leader()).isEmpty();
+    }
+
+    @Test
+    void salvageDoesNotBeginOnceThePartitionHasALeader() {
+        var led = partition(3, List.of(1, 2), List.of());
+
+        assertThat(beforeSalvage(led)).isEqualTo(led);
+    }
+
+    private static PartitionState beforeSalvage(PartitionState state) {
+        var context = faulty(ReplicaFault.LOST, state, 1);
+        var command =
+                new ControllerCommand.ElectLeaders(
+                        new TreeSet<>(List.of(P0)),
+                        ControllerCommand.ElectionKind.BEFORE_SALVAGE,
+                        OptionalInt.of(1));
+        var decision = (ControllerDecision.Accept) RequestedElection.decide(command, context);
+        return context.image().with(decision.records()).topics().partition(P0).orElseThrow();
+    }
+
     private static AlterPartition joining(int node) {
         return new AlterPartition(
                 P0,
