@@ -18,6 +18,7 @@ import dev.weir.log.journal.TornJournalMarker;
 import dev.weir.log.quarantine.QuarantineEntry;
 import dev.weir.log.quarantine.QuarantineReader;
 import dev.weir.log.quarantine.QuarantinedLogs;
+import dev.weir.log.quarantine.ReplacedLog;
 import dev.weir.log.salvage.LogRebuilder;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.log.salvage.SalvageableLog;
@@ -314,7 +315,24 @@ public final class LogDirectory implements AutoCloseable {
     /// @return the directory that now holds the files
     public Path quarantineReplica(
             TopicIdPartition partition, QuarantineEntry.Reason reason, long nowMs) {
-        // The journal does not restore the segments of a directory that was renamed.
+        flushAndDetach(partition);
+        return quarantine.add(partition, reason, nowMs);
+    }
+
+    /// Like [#quarantineReplica], for a closed log in whose place a new replica, which is not
+    /// electable, copies the partition. The entry is a [ReplacedLog].
+    public Path keepAsReplaced(TopicIdPartition partition, long nowMs) {
+        long endOffset =
+                Math.max(
+                        recoveryPoint(partition),
+                        new QuarantineReader(files(partition)).endOffset());
+        var origin = new ReplacedLog.Origin(endOffset, reconciledEpoch(partition), false);
+        flushAndDetach(partition);
+        return quarantine.addReplaced(partition, origin, nowMs);
+    }
+
+    /// The journal does not restore the segments of a directory that was renamed.
+    private void flushAndDetach(TopicIdPartition partition) {
         var files = files(partition);
         for (long baseOffset : files.segmentBaseOffsets()) {
             try (var file = disk.open(files.log(baseOffset))) {
@@ -323,7 +341,6 @@ public final class LogDirectory implements AutoCloseable {
         }
         files.syncEntries(false);
         detach(partition);
-        return quarantine.add(partition, reason, nowMs);
     }
 
     /// Deletes an entry of the quarantine, like [#delete]. Does nothing if it no longer exists.
@@ -422,7 +439,7 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    /// Reads a partition's log and its pending quarantined logs completely. Changes nothing.
+    /// Reads a partition's log and its pending and replaced logs completely. Changes nothing.
     ///
     /// @param highWatermark the last one known on this node
     /// @param checkCancelled called regularly; throws to end the scan
@@ -434,6 +451,10 @@ public final class LogDirectory implements AutoCloseable {
         for (var log : quarantine.pending(partition)) {
             var quarantined = files.withDirectory(log.entry().directory());
             logs.add(SalvageableLog.scan(quarantined, log.endOffset(), checkCancelled));
+        }
+        for (var log : quarantine.replaced(partition)) {
+            var replaced = files.withDirectory(log.entry().directory());
+            logs.add(SalvageableLog.scan(replaced, log.origin().endOffset(), checkCancelled));
         }
         return logs;
     }
@@ -475,7 +496,7 @@ public final class LogDirectory implements AutoCloseable {
         raiseRecoveryPoint(partition, rebuild.endOffset());
         rebuild.install(files(partition), quarantine.addPending(partition, nowMs, 0));
         lowerRecoveryPoint(partition, rebuild.endOffset());
-        quarantine().markRefilled(partition);
+        quarantine.retainAll(partition);
     }
 
     private Path deletedPath(TopicIdPartition partition) {

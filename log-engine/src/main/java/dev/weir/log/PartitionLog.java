@@ -9,6 +9,7 @@ import dev.weir.log.producer.ProducerOwner;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
+import dev.weir.log.quarantine.ReplacedLog;
 import dev.weir.log.recovery.LogRecovery;
 import dev.weir.log.recovery.LogScrubber;
 import dev.weir.log.recovery.RecoveryMode;
@@ -124,6 +125,11 @@ public final class PartitionLog implements AutoCloseable {
     /// Returns the partition that this log stores. Thread-safe.
     public TopicIdPartition partition() {
         return partition;
+    }
+
+    /// Returns the data directory that holds this log. Thread-safe.
+    public LogDirectory directory() {
+        return directory;
     }
 
     /// Replaces the configuration, with effect from the next append.
@@ -506,7 +512,16 @@ public final class PartitionLog implements AutoCloseable {
     /// @return the new entry's directory
     /// @throws LogException.DiskFullException if they do not fit; the call may be repeated
     public Path quarantineFrom(long offset, long nowMs) {
-        return directory.quarantine().addTail(partition, segments(), offset, nowMs);
+        return directory
+                .quarantine()
+                .addTail(partition, segments(), offset, Optional.empty(), nowMs);
+    }
+
+    /// Like [#quarantineFrom], for a log that is about to be reset and copied again.
+    public Path keepAsReplaced(long offset, ReplacedLog.Origin origin, long nowMs) {
+        return directory
+                .quarantine()
+                .addTail(partition, segments(), offset, Optional.of(origin), nowMs);
     }
 
     /// Removes all records at and above `offset`. Durable on return; flushes that began earlier are

@@ -21,7 +21,7 @@ public interface ReplicaSalvage {
     ///
     /// @param hasLostData whether its log fails to open, or was quarantined and has not been
     ///   replicated again yet
-    /// @param logs its log and its pending quarantined logs
+    /// @param logs its log and its pending and replaced logs in quarantine
     record Scan(boolean hasLostData, List<IntactOffsetsSummary> logs) {}
 
     /// Returns whether the replica is known to have corrupt records. Reads no file.

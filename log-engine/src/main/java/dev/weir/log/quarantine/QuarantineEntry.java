@@ -22,8 +22,10 @@ public record QuarantineEntry(
         TRUNCATED,
         /// The log was too corrupt to open, or a salvage replaced it.
         DAMAGED,
-        /// The replica was removed from the node after an unclean election that it had missed.
+        /// The replica was removed from the node, and the other replicas may lack its records.
         REMOVED,
+        /// The replica is copying the log from the leader again, or did not finish that copy.
+        REPLACED,
         /// The cluster's metadata has no record of the replica.
         ORPHANED,
         /// `weir discard-history` moved the replica aside.

@@ -32,7 +32,7 @@ public final class QuarantinedLogs {
 
     private static final String DISCARDED_PREFIX = "discarded-";
     private static final Pattern NAME =
-            Pattern.compile("([^.]+)\\.(\\d{1,18})\\.(truncated|damaged|removed|orphaned)");
+            Pattern.compile("([^.]+)\\.(\\d{1,18})\\.(truncated|damaged|removed|replaced|orphaned)");
 
     private final Disk disk;
     private final Path path;
@@ -54,7 +54,7 @@ public final class QuarantinedLogs {
         this.path = path;
     }
 
-    /// Sets the action that runs after an entry was added or removed. It must not block.
+    /// Sets the action that runs after an entry was added, changed or removed. It must not block.
     public void setListener(Runnable listener) {
         this.listener = listener;
     }
@@ -129,20 +129,35 @@ public final class QuarantinedLogs {
         return add(partition, Reason.DAMAGED, nowMs);
     }
 
+    /// Moves the directory of a closed log into quarantine as a [ReplacedLog]. Durable on return.
+    ///
+    /// @return the new path of the directory
+    public Path addReplaced(TopicIdPartition partition, ReplacedLog.Origin origin, long nowMs) {
+        ReplacedLog.write(disk, path.resolve(partition.directoryName()), origin);
+        return add(partition, Reason.REPLACED, nowMs);
+    }
+
     /// Adds the batches of an open log from the one that contains `offset`. The log is not changed,
     /// and must not change meanwhile. Durable on return; a failure or a crash adds nothing.
     ///
     /// @param segments the log's segments, of which at least one ends above `offset`
+    /// @param origin present if the entry is a [ReplacedLog]
     /// @return the new entry's directory
     /// @throws LogException.DiskFullException if there is no space for the part that must be copied
     public Path addTail(
-            TopicIdPartition partition, List<SegmentInfo> segments, long offset, long nowMs) {
+            TopicIdPartition partition,
+            List<SegmentInfo> segments,
+            long offset,
+            Optional<ReplacedLog.Origin> origin,
+            long nowMs) {
         // The next start deletes a directory with this suffix.
         var staging = unusedPath(partition, nowMs, SegmentFileNames.DELETED);
         disk.createDirectories(staging);
         try {
             new LogTailCopier(disk, staging).copy(segments, offset);
-            return publish(staging, partition, Reason.TRUNCATED, nowMs);
+            origin.ifPresent(it -> ReplacedLog.write(disk, staging, it));
+            var reason = origin.isPresent() ? Reason.REPLACED : Reason.TRUNCATED;
+            return publish(staging, partition, reason, nowMs);
         } catch (LogException.DiskFullException | LogException.ResourcesExhaustedException e) {
             if (disk.exists(staging)) {
                 disk.list(staging).forEach(disk::delete);
@@ -222,6 +237,38 @@ public final class QuarantinedLogs {
     /// Records that the partition's log is complete again. Durable on return.
     public synchronized void markRefilled(TopicIdPartition partition) {
         pending(partition).forEach(log -> marker(log.entry().directory()).delete());
+    }
+
+    /// Lists the entries of a partition that wait for its replica to copy their offsets again.
+    public synchronized List<ReplacedLog> replaced(TopicIdPartition partition) {
+        return entriesOf(partition).stream()
+                .flatMap(entry -> ReplacedLog.read(disk, entry).stream())
+                .toList();
+    }
+
+    /// Returns whether an operator must learn of an entry. That is true of all that still exist,
+    /// except for a [ReplacedLog] whose copy is making progress.
+    public synchronized boolean needsAttention(QuarantineEntry entry) {
+        return disk.isDirectory(entry.directory())
+                && ReplacedLog.read(disk, entry).map(ReplacedLog::isOverdue).orElse(true);
+    }
+
+    /// Records that the copy that replaces a log has stalled. Durable on return.
+    public synchronized void markOverdue(ReplacedLog log) {
+        log.markOverdue(disk);
+        listener.run();
+    }
+
+    /// Makes a replaced log an ordinary entry, which no copy or salvage affects. Durable on return.
+    public synchronized void retain(ReplacedLog log) {
+        log.deleteMarker(disk);
+        listener.run();
+    }
+
+    /// Makes all pending and replaced logs of a partition ordinary entries. Durable on return.
+    public synchronized void retainAll(TopicIdPartition partition) {
+        markRefilled(partition);
+        replaced(partition).forEach(this::retain);
     }
 
     private CheckpointFile marker(Path directory) {

@@ -134,6 +134,12 @@ public final class ReplicaStateMachine {
         return committed.uncleanEpoch();
     }
 
+    /// Returns whether the applied metadata has this replica in the ISR or the ELR.
+    public boolean isElectable() {
+        return committed.isr().contains(context.nodeId())
+                || committed.elr().contains(context.nodeId());
+    }
+
     /// Returns whether the log is the current leader's, or is known to be a prefix of it.
     public boolean matchesLeader() {
         return epochState instanceof LeaderState

@@ -14,6 +14,8 @@ sealed interface DeletionEvidence {
 
     /// The current leader has every committed record of the log, except those that retention or
     /// compaction removed, because no unclean epoch began after the log last matched a leader's.
+    /// The leader's copy may have corruption that nobody has noticed, so a replica that reads it
+    /// anyway keeps its old log until it has done so.
     record HeldByLeader(int reconciledEpoch, int uncleanEpoch) implements DeletionEvidence {}
 
     /// The metadata that assigned the replica has since deleted its topic.

@@ -8,6 +8,7 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.quarantine.QuarantineEntry;
 import dev.weir.log.quarantine.QuarantineEntry.Reason;
+import dev.weir.log.quarantine.ReplacedLog;
 import dev.weir.log.salvage.LogRebuilder;
 import dev.weir.replica.core.ReplicaMessage;
 
@@ -49,18 +50,58 @@ public final class RecordDisposer {
     /// Empties a follower's log and restarts it at the leader's log start offset; see
     /// [PartitionLog#resetTo]. Matching leader epochs are no evidence that the leader has the
     /// records, because a salvage keeps the epochs of the offsets that it loses.
+    ///
+    /// The records that a recopy replaces are kept until [#onCopyEnded]. Any other reset removes
+    /// only records that are below the leader's log start offset or were never committed.
+    ///
+    /// @param isElectable whether the replica is in the ISR or ELR
     public static void reset(
             PartitionLog log,
             ReplicaMessage.Reset reset,
             LeaderEpochHistory history,
             ProducerStates states,
             int uncleanEpoch,
+            boolean isElectable,
             long nowMs) {
         if (hasRecordsFrom(log, log.logStartOffset())) {
-            var evidence = DeletionEvidence.forReplacedLog(log.reconciledEpoch(), uncleanEpoch);
-            quarantineUnless(evidence, log, log.logStartOffset(), nowMs);
+            var origin =
+                    new ReplacedLog.Origin(log.logEndOffset(), log.reconciledEpoch(), isElectable);
+            var evidence = DeletionEvidence.forReplacedLog(origin.reconciledEpoch(), uncleanEpoch);
+            long from = Math.max(log.logStartOffset(), reset.logStart());
+            if (evidence.isPresent()
+                    && reset.isRecopy()
+                    && hasRecordsFrom(log, from)
+                    && !isCoveredByReplacedLog(log, uncleanEpoch)) {
+                logReplacement(log.partition(), log.keepAsReplaced(from, origin, nowMs));
+            } else {
+                quarantineUnless(evidence, log, log.logStartOffset(), nowMs);
+            }
         }
         log.resetTo(reset.logStart(), history, states, reset.purgeOffset());
+    }
+
+    /// Returns whether the log is an unfinished copy of offsets that are still kept. Copies that
+    /// start again therefore do not accumulate.
+    private static boolean isCoveredByReplacedLog(PartitionLog log, int uncleanEpoch) {
+        return log.directory().quarantine().replaced(log.partition()).stream()
+                .map(ReplacedLog::origin)
+                .anyMatch(
+                        old ->
+                                old.endOffset() >= log.logEndOffset()
+                                        && old.reconciledEpoch() >= uncleanEpoch);
+    }
+
+    /// Decides on a replaced log once its replica has copied the same offsets again, or an unclean
+    /// epoch has begun. In the second case, it stays in quarantine.
+    public static void onCopyEnded(LogDirectory directory, ReplacedLog log, int uncleanEpoch) {
+        var evidence =
+                DeletionEvidence.forReplacedLog(log.origin().reconciledEpoch(), uncleanEpoch);
+        if (evidence.isPresent()) {
+            delete(directory, log.entry(), evidence.get());
+        } else {
+            directory.quarantine().retain(log);
+            logQuarantine(log.entry().partition(), "the replaced log", log.entry().directory());
+        }
     }
 
     /// An incomplete truncation is a retry, whose first attempt has already decided.
@@ -96,24 +137,43 @@ public final class RecordDisposer {
             delete(directory, id, evidence);
             return;
         }
-        int unclean = uncleanEpoch.getAsInt();
-        onRefilled(directory, id, unclean);
-        var evidence = DeletionEvidence.forReplacedLog(directory.reconciledEpoch(id), unclean);
+        var evidence =
+                DeletionEvidence.forReplacedLog(
+                        directory.reconciledEpoch(id), uncleanEpoch.getAsInt());
         deleteOrQuarantine(directory, id, evidence, Reason.REMOVED, nowMs);
+    }
+
+    /// Like [#removeReplica], for a replica whose records the other replicas may lack.
+    public static void quarantineReplica(LogDirectory directory, TopicIdPartition id, long nowMs) {
+        deleteOrQuarantine(directory, id, Optional.empty(), Reason.REMOVED, nowMs);
+    }
+
+    /// Moves the closed log of an earlier replica out of the way of one that a reassignment adds.
+    /// It is kept at least until [#onCopyEnded].
+    public static void replaceLeftovers(
+            LogDirectory directory, TopicIdPartition id, int uncleanEpoch, long nowMs) {
+        if (directory.hasSegments(id) && directory.reconciledEpoch(id) >= uncleanEpoch) {
+            logReplacement(id, directory.keepAsReplaced(id, nowMs));
+        } else {
+            quarantineReplica(directory, id, nowMs);
+        }
     }
 
     /// Moves a replica that the metadata has no record of out of the way of a new one.
     public static void removeOrphan(LogDirectory directory, TopicIdPartition id, long nowMs) {
-        directory.quarantine().markRefilled(id);
         deleteOrQuarantine(directory, id, Optional.empty(), Reason.ORPHANED, nowMs);
     }
 
+    /// The logs that the replica has not finished copying again stay in quarantine, because
+    /// corruption on the leader may be what stopped it.
     private static void deleteOrQuarantine(
             LogDirectory directory,
             TopicIdPartition id,
             Optional<DeletionEvidence> evidence,
             Reason reason,
             long nowMs) {
+        deleteEmptyDamaged(directory, id);
+        directory.quarantine().retainAll(id);
         if (evidence.isPresent()) {
             delete(directory, id, evidence.get());
         } else if (!directory.hasSegments(id)) {
@@ -138,6 +198,10 @@ public final class RecordDisposer {
     public static void installSalvaged(
             LogDirectory directory, TopicIdPartition id, LogRebuilder staged, long nowMs) {
         directory.install(id, staged, nowMs);
+        deleteEmptyDamaged(directory, id);
+    }
+
+    private static void deleteEmptyDamaged(LogDirectory directory, TopicIdPartition id) {
         for (var entry : directory.quarantine().entriesOf(id)) {
             if (entry.reason() == Reason.DAMAGED) {
                 ifEmpty(directory, entry).ifPresent(it -> delete(directory, entry, it));
@@ -159,6 +223,7 @@ public final class RecordDisposer {
 
     /// Deletes an orphaned partition at an operator's request.
     public static void discardOrphan(LogDirectory directory, TopicIdPartition id) {
+        directory.quarantine().retainAll(id);
         delete(directory, id, new DeletionEvidence.DiscardedByOperator());
     }
 
@@ -180,6 +245,12 @@ public final class RecordDisposer {
                 .addKeyValue("partition", id)
                 .addKeyValue("evidence", evidence)
                 .log("Deleting {}", records);
+    }
+
+    private static void logReplacement(TopicIdPartition id, Path entry) {
+        LOG.atInfo()
+                .addKeyValue("partition", id)
+                .log("Keeping the old log in {} until its offsets have been copied again", entry);
     }
 
     private static void logQuarantine(TopicIdPartition id, String records, Path entry) {

@@ -51,6 +51,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     private final ReplicaStateMachine replica;
     private final PartitionContext context;
     private final PartitionFlusher flusher;
+    private final ReplacedLogMonitor replacedLogs;
     private final TruncationTask truncation;
     private final LogCleanupCoordinator cleanup;
     private final FollowerPushStreams pushStreams;
@@ -94,7 +95,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         this.context = context;
         this.flusher =
                 new PartitionFlusher(context.flushScheduler(), this::post, this::onFlushEnded);
-        this.truncation = new TruncationTask(log, context.threads().blockingIo(), this::post);
+        this.replacedLogs = new ReplacedLogMonitor(log, context);
+        this.truncation = new TruncationTask(log, replacedLogs, context.threads().blockingIo(), this::post);
         this.cleanup = new LogCleanupCoordinator(log, context.threads(), this::post);
         this.pushStreams = new FollowerPushStreams(log, context, this::post);
         this.credit =
@@ -262,6 +264,9 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         if (replica.matchesLeader()) {
             log.markReconciled(replica.uncleanEpoch());
         }
+        if (!closed && !truncation.isInProgress()) {
+            replacedLogs.check(replica, view);
+        }
         releaseWrittenBatches();
         credit.renew(replica, deferredEffects::add);
         deferredEffects.deliver(view);
@@ -277,7 +282,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
             }
         }
         wantsTicks =
-                view.wantsTicks() || truncation.isAwaitingRetry() || pushStreams.isAwaitingRetry();
+                view.wantsTicks() || truncation.isAwaitingRetry() || pushStreams.isAwaitingRetry() || (!closed && replacedLogs.wantsTicks());
         if (draining && replica.isDrained()) {
             drained.complete(null);
         }
@@ -383,7 +388,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 }
                 case ReplicaEffect.ResetTo(var reset) -> {
                     justAppended = null;
-                    truncation.reset(reset, replica.uncleanEpoch(), wallMs());
+                    truncation.reset(reset, replica.uncleanEpoch(), replica.isElectable(), wallMs());
                 }
                 case ReplicaEffect.ReportCommittedTruncation report ->
                         reportCommittedTruncation(report);

@@ -33,6 +33,7 @@ final class TruncationTask {
     private static final long RETRY_MS = 1_000;
 
     private final PartitionLog log;
+    private final ReplacedLogMonitor replacedLogs;
     private final Executor executor;
     private final Consumer<PartitionMailboxMessage> mailbox;
 
@@ -42,8 +43,9 @@ final class TruncationTask {
     private boolean isAwaitingRetry;
     private long retryAtMs;
 
-    TruncationTask(PartitionLog log, Executor executor, Consumer<PartitionMailboxMessage> mailbox) {
+    TruncationTask(PartitionLog log, ReplacedLogMonitor replacedLogs, Executor executor, Consumer<PartitionMailboxMessage> mailbox) {
         this.log = log;
+        this.replacedLogs = replacedLogs;
         this.executor = executor;
         this.mailbox = mailbox;
     }
@@ -70,8 +72,9 @@ final class TruncationTask {
                                         log, offset, highWatermark, uncleanEpoch, nowMs)));
     }
 
-    /// Starts resetting the log to the leader's log start offset and state.
-    void reset(ReplicaMessage.Reset reset, int uncleanEpoch, long nowMs) {
+    /// Starts resetting the log to the leader's log start offset and state; see
+    /// [RecordDisposer#reset].
+    void reset(ReplicaMessage.Reset reset, int uncleanEpoch, boolean isElectable, long nowMs) {
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
                 .log(
@@ -86,7 +89,8 @@ final class TruncationTask {
                 () -> {
                     var history = LeaderEpochHistory.decode(reset.epochHistory().duplicate());
                     var states = producers(reset).orElseThrow();
-                    RecordDisposer.reset(log, reset, history, states, uncleanEpoch, nowMs);
+                    RecordDisposer.reset(log, reset, history, states, uncleanEpoch, isElectable, nowMs);
+                    replacedLogs.reload();
                     return new ReplicaEvent.ResetDone(reset.logStart());
                 });
     }

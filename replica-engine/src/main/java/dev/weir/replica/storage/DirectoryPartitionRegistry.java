@@ -30,7 +30,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -41,6 +40,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /// The [PartitionRegistry] of one data directory. Opens, updates and removes its partitions as the
@@ -307,10 +307,9 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         return switch (change) {
             case ReplicaAssignmentChange.Assigned next -> assign(next, unverified);
             case ReplicaAssignmentChange.Removed(TopicIdPartition id, var successor) -> {
+                var disposal = disposal(id, successor);
                 successor.ifPresent(state -> redirectRequests(id, state));
-                unassign(
-                        id,
-                        successor.stream().mapToInt(PartitionAssignment::uncleanEpoch).findAny());
+                unassign(id, disposal);
                 yield Optional.empty();
             }
         };
@@ -348,9 +347,20 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
     }
 
-    /// @param uncleanEpoch see [RecordDisposer#removeReplica]
+    /// Returns the step that disposes of a removed replica's files, given the wall-clock time. Call
+    /// it before the replica learns of its removal, when it forgets that its leader lacks records.
+    private LongConsumer disposal(TopicIdPartition id, Optional<PartitionAssignment> successor) {
+        if (successor.isPresent()
+                && open.get(id) instanceof LocalPartition partition
+                && partition.status().isAheadOfLeader()) {
+            return nowMs -> RecordDisposer.quarantineReplica(directory, id, nowMs);
+        }
+        var uncleanEpoch = successor.stream().mapToInt(PartitionAssignment::uncleanEpoch).findAny();
+        return nowMs -> RecordDisposer.removeReplica(directory, id, uncleanEpoch, nowMs);
+    }
+
     @GuardedBy("applyLock")
-    private void unassign(TopicIdPartition id, OptionalInt uncleanEpoch) {
+    private void unassign(TopicIdPartition id, LongConsumer disposal) {
         assigned.remove(id);
         highWatermarks.remove(id);
         pendingRetries.remove(id);
@@ -360,7 +370,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         awaitingResignation.remove(id);
         quarantine.allowOpen(id);
         removals.values().removeIf(CompletableFuture::isDone);
-        removals.merge(id, remove(id, uncleanEpoch), CompletableFuture::allOf);
+        removals.merge(id, remove(id, disposal), CompletableFuture::allOf);
     }
 
     @GuardedBy("applyLock")
@@ -659,7 +669,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     }
 
     /// Closes a partition and disposes of its files asynchronously.
-    private CompletableFuture<Void> remove(TopicIdPartition id, OptionalInt uncleanEpoch) {
+    private CompletableFuture<Void> remove(TopicIdPartition id, LongConsumer disposal) {
         var last = open.remove(id);
         changes.incrementAndGet();
         var closed =
@@ -670,7 +680,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         // removal is pending, the log was never reopened, and that removal deletes it.
         return isBeingRemoved(id)
                 ? closed
-                : closed.thenRunAsync(() -> delete(id, uncleanEpoch), recovery);
+                : closed.thenRunAsync(() -> delete(id, disposal), recovery);
     }
 
     private static CompletableFuture<Void> close(@Nullable Partition partition) {
@@ -679,10 +689,9 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
                 : CompletableFuture.completedFuture(null);
     }
 
-    private void delete(TopicIdPartition id, OptionalInt uncleanEpoch) {
+    private void delete(TopicIdPartition id, LongConsumer disposal) {
         try {
-            RecordDisposer.removeReplica(
-                    directory, id, uncleanEpoch, context.clocks().wallMs().getAsLong());
+            disposal.accept(context.clocks().wallMs().getAsLong());
         } catch (LogException e) {
             LOG.atError()
                     .addKeyValue("partition", id)

@@ -91,7 +91,8 @@ public final class NodeQuarantine {
         return items;
     }
 
-    /// Measures the entries, except for [DataDirectories#orphans] and those in failed directories.
+    /// Measures the entries that need an operator's attention, except for [DataDirectories#orphans]
+    /// and those in failed directories.
     public Usage usage() {
         int entries = 0;
         long bytes = 0;
@@ -101,8 +102,10 @@ public final class NodeQuarantine {
             }
             for (var entry : directory.logs().quarantine().list()) {
                 try {
-                    bytes += directory.logs().reader(entry).sizeBytes();
-                    entries++;
+                    if (directory.logs().quarantine().needsAttention(entry)) {
+                        bytes += directory.logs().reader(entry).sizeBytes();
+                        entries++;
+                    }
                 } catch (LogException.MissingFileException _) {
                     // The entry was deleted after the listing.
                 }
@@ -111,7 +114,7 @@ public final class NodeQuarantine {
         return new Usage(entries, bytes);
     }
 
-    /// Sets the action that runs after entries were added or deleted, on a background thread that
+    /// Sets the action that runs after entries were added, changed or deleted, on a background thread that
     /// may block. Several changes may share one run.
     public void setListener(Runnable listener) {
         for (var directory : directories) {

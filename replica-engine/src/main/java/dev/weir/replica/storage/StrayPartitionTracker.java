@@ -27,7 +27,7 @@ import java.util.function.Predicate;
 /// assigned to this node, because they were deleted or reassigned while it was down.
 ///
 /// A stray is identified only from an image at least as new as this incarnation's registration, and
-/// is deleted [#DELETE_DELAY_MS] later, so that an operator can notice wrong metadata before it
+/// is removed [#DELETE_DELAY_MS] later, so that an operator can notice wrong metadata before it
 /// costs data. A stray whose partition still exists on other nodes needs no delay; see
 /// [#deleteReassigned].
 ///
@@ -132,8 +132,9 @@ final class StrayPartitionTracker {
     }
 
     /// Removes the files that an earlier replica left behind, before a reassignment adds a new one.
-    /// The old log may be from other metadata, so its leader epochs would prove nothing. A possible
-    /// orphan is quarantined. Blocks on the disk.
+    /// The old log may be from other metadata, so its leader epochs would prove nothing. It is kept
+    /// until the new replica has copied its offsets. A possible orphan is quarantined. Blocks on the
+    /// disk.
     ///
     /// Does nothing for the first image, in which the files belong to the replica that is being
     /// added.
@@ -146,7 +147,7 @@ final class StrayPartitionTracker {
             if (firstSeenMs.containsKey(id) && mayBeOrphan(id)) {
                 RecordDisposer.removeOrphan(directory, id, nowMs);
             } else {
-                RecordDisposer.removeReplica(directory, id, OptionalInt.of(uncleanEpoch), nowMs);
+                RecordDisposer.replaceLeftovers(directory, id, uncleanEpoch, nowMs);
             }
         } catch (LogException e) {
             LOG.atWarn()
@@ -179,7 +180,7 @@ final class StrayPartitionTracker {
         if (firstSeenMs.containsKey(id)
                 && !mayBeOrphan(id)
                 && !inOtherDirectory.test(id)
-                && remove(id)) {
+                && remove(id, true)) {
             firstSeenMs.remove(id);
         }
     }
@@ -243,7 +244,7 @@ final class StrayPartitionTracker {
                         .log(
                                 "Found files of a partition that is not assigned to this node; they"
                                     + " will be deleted once other nodes hold all its replicas, or"
-                                    + " in 24 hours");
+                                    + " be deleted or quarantined in 24 hours");
             }
         }
         isClassified = true;
@@ -272,7 +273,9 @@ final class StrayPartitionTracker {
         }
     }
 
-    /// Deletes the strays whose delay has elapsed. Blocks on the disk.
+    /// Removes the strays whose delay has elapsed. Those whose partition still exists are
+    /// quarantined: it is offline or under-replicated, or [#deleteReassigned] would have deleted
+    /// them. Blocks on the disk.
     synchronized void deleteExpired() {
         var nowMs = clocks.monotonicMs();
         firstSeenMs
@@ -282,13 +285,19 @@ final class StrayPartitionTracker {
                                 isClassified
                                         && !orphans.contains(stray.getKey())
                                         && nowMs - stray.getValue() >= DELETE_DELAY_MS
-                                        && remove(stray.getKey()));
+                                        && remove(stray.getKey(), false));
     }
 
-    private boolean remove(TopicIdPartition id) {
+    /// @param isReassigned whether other nodes hold all replicas of the partition
+    private boolean remove(TopicIdPartition id, boolean isReassigned) {
         try {
-            RecordDisposer.removeReplica(
-                    directory, id, uncleanEpochs.apply(id), clocks.wallMs().getAsLong());
+            var uncleanEpoch = uncleanEpochs.apply(id);
+            long nowMs = clocks.wallMs().getAsLong();
+            if (isReassigned || uncleanEpoch.isEmpty()) {
+                RecordDisposer.removeReplica(directory, id, uncleanEpoch, nowMs);
+            } else {
+                RecordDisposer.quarantineReplica(directory, id, nowMs);
+            }
             return true;
         } catch (LogException e) {
             LOG.atWarn()

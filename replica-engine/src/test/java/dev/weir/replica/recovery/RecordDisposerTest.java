@@ -15,6 +15,7 @@ import dev.weir.log.disk.RealDisk;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.quarantine.QuarantineReader;
+import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedCrash;
 import dev.weir.log.sim.SimulatedDisk;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -95,7 +97,7 @@ class RecordDisposerTest {
         var reset =
                 new ReplicaMessage.Reset(
                         new ReplicationSessionId(new UUID(1, 1), 1), 9, 50, none, none);
-        RecordDisposer.reset(log, reset, LeaderEpochHistory.empty(), states, uncleanEpoch, 1);
+        RecordDisposer.reset(log, reset, LeaderEpochHistory.empty(), states, uncleanEpoch, false, 1);
 
         assertThat(log.logStartOffset()).isEqualTo(50);
         assertThat(quarantined(directory)).isEqualTo(from(firstQuarantined));
@@ -122,6 +124,92 @@ class RecordDisposerTest {
                 }
             }
         }
+    }
+
+    private static void recopy(PartitionLog log) {
+        var none = ByteBuffer.allocate(0);
+        var session = new ReplicationSessionId(new UUID(1, 1), 1);
+        var reset = new ReplicaMessage.Reset(session, 9, 0, none, none, 99, true);
+        var states = new ProducerStates(ProducerStates.DEFAULT_MAX_PRODUCERS, 0);
+        RecordDisposer.reset(log, reset, LeaderEpochHistory.empty(), states, 0, false, 1);
+    }
+
+    @Test
+    void powerLossAtAnyStepOfARecopyLeavesTheLogOrAReplacedLog() {
+        boolean isComplete = false;
+        for (int step = 1; !isComplete; step++) {
+            var crashing = new SimulatedDisk();
+            var files = LogFixture.formatted(crashing, DATA);
+            var replaced = filled(files.open());
+            crashing.crashAt(crashing.operations() + step);
+            try {
+                recopy(replaced);
+                isComplete = true;
+            } catch (SimulatedCrash _) {
+                // The checks below apply to every outcome.
+            }
+            for (var policy : List.of(CrashPolicy.none(), CrashPolicy.random(step))) {
+                var reopened = files.on(crashing.crashed(policy)).open();
+                assertThat(reopened.quarantine().list())
+                        .noneMatch(reopened.quarantine()::needsAttention);
+                if (LogFixture.log(reopened).logEndOffset() < END) {
+                    assertThat(quarantined(reopened)).as("step %d", step).isEqualTo(from(0));
+                }
+            }
+        }
+    }
+
+    @Test
+    void copyThatStartsAgainKeepsNoSecondLog() {
+        recopy(log);
+        log.append(batch("x", 1), 2, 0);
+
+        recopy(log);
+
+        assertThat(quarantined(directory)).isEqualTo(from(0));
+    }
+
+    @Test
+    void salvageFindsTheRecordsOfAReplacedLog() {
+        recopy(log);
+
+        assertThat(directory.scanIntact(PARTITION, 0, () -> {}).getLast().summary().intact())
+                .containsExactly(new OffsetRange(0, END));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void reassignmentKeepsALogWhoseReplacementIsUnfinished(boolean isCorrupt) {
+        if (isCorrupt) {
+            log.close();
+            directory.quarantineLog(PARTITION, 1);
+        } else {
+            recopy(log);
+        }
+
+        RecordDisposer.removeReplica(directory, PARTITION, OptionalInt.of(0), 1);
+
+        assertThat(quarantined(directory)).isEqualTo(from(0));
+        assertThat(directory.quarantine().list()).allMatch(directory.quarantine()::needsAttention);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4, 30", "5, 0"})
+    void leftoversAreKeptUntilTheNewReplicaHasCopiedThem(int uncleanEpoch, long firstQuarantined) {
+        log.close();
+
+        RecordDisposer.replaceLeftovers(directory, PARTITION, 4, 1);
+
+        var reopened = fixture.on(disk.crashed(CrashPolicy.none())).open();
+        assertThat(reopened.partitions()).isEmpty();
+        assertThat(quarantined(reopened)).isEqualTo(from(0));
+        var replaced = reopened.quarantine().replaced(PARTITION).getFirst();
+        assertThat(replaced.origin().endOffset()).isEqualTo(END);
+
+        RecordDisposer.onCopyEnded(reopened, replaced, uncleanEpoch);
+
+        assertThat(quarantined(reopened)).isEqualTo(from(firstQuarantined));
+        assertThat(reopened.quarantine().replaced(PARTITION)).isEmpty();
     }
 
     @Test

@@ -75,6 +75,7 @@ public final class InMemoryReplicaCluster {
     public int partitionEpoch;
     DeletionBoundary deletion = DeletionBoundary.NONE;
     public List<Integer> isr = new ArrayList<>();
+    List<Integer> elr = List.of();
 
     private final TreeMap<Integer, Integer> incarnationCounts = new TreeMap<>();
     private final TreeMap<String, Link> links = new TreeMap<>();
@@ -166,6 +167,7 @@ public final class InMemoryReplicaCluster {
                         .leader(leaderId)
                         .epochs(leaderEpoch, partitionEpoch)
                         .isr(isr)
+                        .elr(elr)
                         .deletion(deletion)
                         .build();
         var config =

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.log.LogConfig;
 import dev.weir.log.RetentionPolicy;
 import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.quarantine.QuarantineEntry;
+import dev.weir.log.quarantine.QuarantineEntry.Reason;
+import dev.weir.log.quarantine.QuarantineReader;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.core.Acks;
@@ -17,6 +20,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.List;
 
 /// Tests that a deleted key does not survive on node 3 if the leader has removed its tombstone. The
 /// key's record is in the first segment of the log, and the tombstone in a later one.
@@ -141,6 +146,76 @@ class RemovedTombstoneTest {
         cluster.elect(1, 1, 2, 3);
 
         assertCopyCompletesWithoutTheKey();
+    }
+
+    /// Resets node 3's old volume, and stops the copy before its first batch.
+    private QuarantineEntry resetOldVolume() {
+        removeTombstone(1);
+        cluster.start(3, oldVolume);
+        cluster.leader().readersHeld = true;
+        cluster.elect(1, 1, 2);
+        cluster.advanceTime(3_000);
+        assertThat(cluster.node(3).records()).isEmpty();
+        var entries = cluster.node(3).directory.quarantine().list();
+        assertThat(entries).extracting(QuarantineEntry::reason).containsExactly(Reason.REPLACED);
+        assertThat(needsAttention(entries.getFirst())).isFalse();
+        return entries.getFirst();
+    }
+
+    private boolean needsAttention(QuarantineEntry entry) {
+        return cluster.node(3).directory.quarantine().needsAttention(entry);
+    }
+
+    private List<String> values(QuarantineEntry entry) {
+        var reader = cluster.node(3).directory.reader(entry);
+        return TestBatches.values(reader.read(QuarantineReader.Cursor.START).batches());
+    }
+
+    @Test
+    void oldLogIsReportedWhileTheCopyStallsAndDeletedOnceItCompletes() {
+        var entry = resetOldVolume();
+        cluster.start(3, cluster.node(3).disk.crashed(CrashPolicy.none()));
+        cluster.elect(1, 1, 2);
+
+        cluster.advanceTime(ReplacedLogMonitor.STALL_MS + 1_000);
+
+        assertThat(needsAttention(entry)).isTrue();
+        assertThat(values(entry)).containsExactly("secret");
+        cluster.leader().readersHeld = false;
+        assertCopyCompletesWithoutTheKey();
+    }
+
+    @Test
+    void oldLogStaysIfAnUncleanElectionInterruptsTheCopy() {
+        var entry = resetOldVolume();
+
+        cluster.uncleanEpoch = cluster.leaderEpoch + 1;
+        cluster.elect(2, 2);
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.isr).contains(3);
+        assertThat(needsAttention(entry)).isTrue();
+        assertThat(values(entry)).containsExactly("secret");
+    }
+
+    @Test
+    void oldLogStaysIfItsReplicaIsElectedForTheRecordsThatItGaveUp() {
+        removeTombstone(1);
+        cluster.start(3, oldVolume);
+        cluster.leader().readersHeld = true;
+        cluster.elr = List.of(3);
+        cluster.elect(1, 1);
+        cluster.partition(1, 2, true);
+        cluster.advanceTime(3_000);
+        assertThat(cluster.node(3).records()).isEmpty();
+
+        cluster.elr = List.of();
+        cluster.elect(3, 3);
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.node(3).directory.quarantine().list())
+                .map(this::values)
+                .containsExactly(List.of("secret"));
     }
 
     @Test

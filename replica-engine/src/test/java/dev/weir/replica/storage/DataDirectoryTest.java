@@ -33,6 +33,9 @@ import dev.weir.replica.Clocks;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.Partition;
+import dev.weir.replica.PartitionDependencies;
+import dev.weir.replica.ReplicaControllerChannel;
+import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.clock.core.ClockAnomaly;
 import dev.weir.replica.clock.core.ClockAnomalyDetector;
 import dev.weir.replica.core.Acks;
@@ -44,6 +47,7 @@ import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.TestBatches;
@@ -483,6 +487,43 @@ class DataDirectoryTest {
     }
 
     @Test
+    void reassignedReplicaWithCommittedRecordsThatItsLeaderLacksIsQuarantined() {
+        writeTwoPartitions();
+        var opened = new CompletableFuture<ReplicaMessage.OpenSession>();
+        var links =
+                new ReplicaLinks() {
+                    @Override
+                    public void send(
+                            int to, ReplicationLane lane, TopicIdPartition id, ReplicaMessage it) {
+                        opened.complete((ReplicaMessage.OpenSession) it);
+                    }
+
+                    @Override
+                    public boolean isWritable(int to, ReplicationLane lane, Runnable onWritable) {
+                        return false;
+                    }
+                };
+        var ports =
+                new DirectoryDependencies(
+                        new PartitionDependencies(links, ReplicaControllerChannel.NONE), _ -> {});
+        try (var directory =
+                DataDirectory.open(
+                        DataDirectoryConfig.of(path(), CLUSTER, 1, 2), ports, new UUID(9, 9))) {
+            directory.onRegistered(2);
+            directory.partitions().apply(2, List.of(added(0)));
+            var follower = (LocalPartition) partition(directory, 0);
+            var open = opened.join();
+            follower.receive(2, open.lane(), new ReplicaMessage.Diverged(open.session(), 3, -1, 0));
+            await().until(() -> follower.status().isAheadOfLeader());
+
+            directory.partitions().apply(3, List.of(reassigned(0)));
+
+            await().until(() -> !disk.exists(path().resolve(id(0).directoryName())));
+            assertThat(directory.logs().quarantine().list()).hasSize(1);
+        }
+    }
+
+    @Test
     void replicasThatAreAddedAgainDuringAFlushStartEmpty() {
         try (var directory = formatted()) {
             directory.onRegistered(1);
@@ -566,6 +607,9 @@ class DataDirectoryTest {
 
             assertThat(partition(directory, 0).status().logEndOffset()).isEqualTo(1);
             assertThat(partition(directory, 1).status().logEndOffset()).isZero();
+            var quarantine = new NodeQuarantine(List.of(directory));
+            assertThat(quarantine.list()).hasSize(1);
+            assertThat(quarantine.usage().entries()).isZero();
         }
     }
 
@@ -597,8 +641,9 @@ class DataDirectoryTest {
         }
     }
 
-    @Test
-    void straysAreKeptForADay() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void strayIsDeletedAfterADayOnlyIfItsTopicIsGone(boolean isTopicDeleted) {
         try (var directory = formatted()) {
             directory.onRegistered(1);
             directory.partitions().apply(1, assigned(2, 1, 0));
@@ -613,6 +658,9 @@ class DataDirectoryTest {
             directory.onRegistered(2);
             directory.partitions().apply(2, assigned(2, 2, 1));
             directory.strays().recordOrigin(TIMELINES, 2);
+            directory
+                    .strays()
+                    .setUncleanEpochs(_ -> isTopicDeleted ? OptionalInt.empty() : OptionalInt.of(0));
             var partitions = (DirectoryPartitionRegistry) directory.partitions();
 
             nowMs[0] = StrayPartitionTracker.DELETE_DELAY_MS - 1;
@@ -622,6 +670,7 @@ class DataDirectoryTest {
             partitions.removeStrays();
 
             assertThat(stray).doesNotExist();
+            assertThat(directory.logs().quarantine().list()).hasSize(isTopicDeleted ? 0 : 1);
             assertThat(read(partition(directory, 1), 0)).containsExactly("b");
         }
     }
