@@ -577,11 +577,32 @@ public final class LogDirectory implements AutoCloseable {
     }
 
     /// Clears [#isUnverified]. Call it once all of the directory's logs have been opened with the
-    /// [dev.weir.log.recovery.RecoveryMode] that an unverified directory requires. Durable on
-    /// return.
+    /// [dev.weir.log.recovery.RecoveryMode] that an unverified directory requires, or have their own
+    /// marker. Durable on return.
     public void markVerified() {
         DiskFailureMarker.markVerified(disk, path);
         unverified = false;
+    }
+
+    /// Returns whether [#markUnverified(TopicIdPartition)] applies to a log. Blocks on the disk.
+    public boolean isUnverified(TopicIdPartition partition) {
+        return DiskFailureMarker.isUnverified(disk, files(partition).directory());
+    }
+
+    /// Records that a log which cannot be opened still needs the recovery of an unverified
+    /// directory, so that the directory itself can be marked as verified. The marker is among the
+    /// log's files, so it ends when they are replaced or deleted. Durable on return.
+    public void markUnverified(TopicIdPartition partition) {
+        var files = files(partition);
+        if (files.exists()) {
+            DiskFailureMarker.markUnverified(
+                    disk, files.directory(), "the log has not been recovered since a disk failure");
+        }
+    }
+
+    /// Clears [#isUnverified(TopicIdPartition)] once the log is open. Durable on return.
+    public void markVerified(TopicIdPartition partition) {
+        DiskFailureMarker.markVerified(disk, files(partition).directory());
     }
 
     /// Writes the recovery points of all open logs if any has changed, and closes or unmaps idle

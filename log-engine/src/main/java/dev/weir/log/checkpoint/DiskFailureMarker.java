@@ -19,7 +19,8 @@ import java.util.Optional;
 ///
 /// - `failed` keeps the directory from being opened until an operator removes it.
 /// - `unproven` remains until the logs have been recovered without treating data above their
-///   recovery points as durable.
+///   recovery points as durable. A log that is too corrupt for that gets the file in its own
+///   directory.
 ///
 /// Each contains the first error as one line of text. The file's modification time is the time of
 /// the failure.

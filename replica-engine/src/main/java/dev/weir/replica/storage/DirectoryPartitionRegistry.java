@@ -266,7 +266,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         return removal != null && !removal.isDone();
     }
 
-    /// Marks the directory verified once the last unverified log has been opened or removed.
+    /// Marks the directory verified once each log has been opened, removed or given its own marker.
     @GuardedBy("applyLock")
     private void maybeMarkVerified() {
         if (!awaitsVerification || !unverifiedLogs.isEmpty()) {
@@ -459,7 +459,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             partition =
                     quarantine.open(
                             next,
-                            next.recoveryMode(unverifiedLogs.contains(next.id())),
+                            unverifiedLogs.contains(next.id()),
                             lastHighWatermark(next.id()));
             pendingRetries.remove(next.id());
             corrupt.remove(next.id());
@@ -491,6 +491,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             boolean isLost = QuarantinePolicy.isCorruption(e);
             if (isLost) {
                 corrupt.add(next.id());
+                deferVerification(next.id());
             }
             if (e instanceof LogException failure) {
                 context.onLogFailure().accept(failure);
@@ -503,6 +504,19 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
                             isLost ? Fault.LOST : Fault.OFFLINE);
         }
         return partition;
+    }
+
+    /// Gives a lost log its own marker, because it may wait for an operator. With the directory's
+    /// marker, every start would report a possible loss for all the other logs again.
+    private void deferVerification(TopicIdPartition id) {
+        try {
+            if (unverifiedLogs.contains(id)) {
+                directory.markUnverified(id);
+                unverifiedLogs.remove(id);
+            }
+        } catch (LogException e) {
+            context.onLogFailure().accept(e);
+        }
     }
 
     private void start(ReplicaAssignmentChange.Assigned next, Partition opened, Runnable publish) {

@@ -44,11 +44,14 @@ final class QuarantineManager {
 
     /// Opens a partition. A corrupt log is quarantined if [QuarantinePolicy#mayQuarantine] allows
     /// it.
+    ///
+    /// @param isUnverified whether the log needs the recovery of an unverified directory; a log
+    ///   with its own marker gets it in any case
     LocalPartition open(
-            ReplicaAssignmentChange.Assigned next, RecoveryMode mode, long highWatermark) {
+            ReplicaAssignmentChange.Assigned next, boolean isUnverified, long highWatermark) {
         LocalPartition partition;
         try {
-            partition = openLocal(next, mode, highWatermark);
+            partition = openLocal(next, isUnverified, highWatermark);
         } catch (LogException e) {
             if (!QuarantinePolicy.isCorruption(e)
                     || !QuarantinePolicy.mayQuarantine(
@@ -65,7 +68,7 @@ final class QuarantineManager {
                                     + " its files were moved to {}",
                             e.getMessage(),
                             quarantined);
-            partition = openLocal(next, mode, highWatermark);
+            partition = openLocal(next, isUnverified, highWatermark);
         }
         int nodeId = context.identity().nodeId();
         int leaderId = next.assignment().leaderId();
@@ -80,7 +83,7 @@ final class QuarantineManager {
     }
 
     private LocalPartition openLocal(
-            ReplicaAssignmentChange.Assigned next, RecoveryMode mode, long highWatermark) {
+            ReplicaAssignmentChange.Assigned next, boolean isUnverified, long highWatermark) {
         if (superseded.remove(next.id())) {
             throw new LogException.CorruptLogException(
                     directory.path().resolve(next.id().directoryName()),
@@ -88,6 +91,8 @@ final class QuarantineManager {
                     "a copy of the salvaged log",
                     "a log from before the salvage");
         }
+        boolean isMarked = directory.isUnverified(next.id());
+        var mode = next.recoveryMode(isUnverified || isMarked);
         var nowMs = context.clocks().wallMs().getAsLong();
         var log = PartitionLog.open(directory, next.id(), next.logConfig(), mode, nowMs);
         for (var finding : log.recoveryReport().findings()) {
@@ -109,7 +114,16 @@ final class QuarantineManager {
                 next.assignment(), context.identity().nodeId(), next.config().durability(), mode)) {
             log.requireEndOffset(highWatermark);
         }
-        return new LocalPartition(log, highWatermark, context);
+        try {
+            if (isMarked) {
+                directory.markVerified(next.id());
+            }
+            return new LocalPartition(log, highWatermark, context);
+        } catch (LogException e) {
+            // Otherwise no retry could open the log.
+            log.close();
+            throw e;
+        }
     }
 
     /// Passes the quarantined files to [RecordDisposer#onRefilled] once the replica is in the ISR.

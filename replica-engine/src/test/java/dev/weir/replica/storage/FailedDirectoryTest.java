@@ -34,12 +34,11 @@ import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.TestBatches;
 import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
 
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 import java.nio.file.Path;
@@ -270,31 +269,38 @@ class FailedDirectoryTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void becomesVerifiedWhenTheLastLostLogIsSalvagedOrRemoved(boolean isSalvageLast) {
-        var removed = new TopicIdPartition(TOPIC, 1);
+    @Test
+    void onlyLostLogsStayUnverifiedUntilTheyAreSalvagedOrRestored() {
+        var restored = new TopicIdPartition(TOPIC, 0);
         var salvaged = new TopicIdPartition(TOPIC, 2);
         try (var directory = reopenAfterClearingFailure()) {
-            for (var id : List.of(removed, salvaged)) {
-                disk.list(PATH.resolve(id.directoryName())).stream()
-                        .filter(file -> file.toString().endsWith(".log"))
-                        .forEach(disk::delete);
+            for (var id : List.of(restored, salvaged)) {
+                renameFiles(id, ".log", ".away");
             }
-            var partitions = directory.partitions();
-            partitions.apply(3, leaderless(3));
-            Runnable remove =
-                    () ->
-                            partitions.apply(
-                                    4, List.of(new ReplicaAssignmentChange.Removed(removed)));
-            Runnable salvage = () -> salvage(partitions.salvage(salvaged).orElseThrow());
-
-            (isSalvageLast ? remove : salvage).run();
-            assertThat(directory.logs().isUnverified()).isTrue();
-            (isSalvageLast ? salvage : remove).run();
+            directory.partitions().apply(3, leaderless(3));
         }
-        try (var restarted = open()) {
-            assertThat(restarted.startupState().unverified()).isFalse();
+        try (var directory = open()) {
+            assertThat(directory.startupState().unverified()).isFalse();
+            assertThat(directory.logs().isUnverified(restored)).isTrue();
+            assertThat(directory.logs().isUnverified(salvaged)).isTrue();
+            renameFiles(restored, ".away", ".log");
+            directory.onRegistered(4);
+
+            directory.partitions().apply(4, leaderless(3));
+            salvage(directory.partitions().salvage(salvaged).orElseThrow());
+
+            assertThat(((LocalPartition) partition(directory, 0)).log().recoveryReport().findings())
+                    .anyMatch(finding -> finding.rule().equals("UNPROVEN_COPIED"));
+            assertThat(directory.logs().isUnverified(restored)).isFalse();
+            assertThat(directory.logs().isUnverified(salvaged)).isFalse();
+        }
+    }
+
+    private void renameFiles(TopicIdPartition id, String suffix, String newSuffix) {
+        for (var file : disk.list(PATH.resolve(id.directoryName()))) {
+            if (file.toString().endsWith(suffix)) {
+                disk.rename(file, Path.of(file.toString().replace(suffix, newSuffix)));
+            }
         }
     }
 
