@@ -35,7 +35,11 @@ public final class ReassignmentFindings {
     ///   no in-sync replica is intact.
     public static Optional<Blocker> blocker(
             ClusterImage image, TopicIdPartition id, boolean isLeaderCorrupt) {
+        var state = image.topics().partition(id).orElseThrow();
+        boolean removesReplicas = !state.targetReplicas().containsAll(state.replicas());
         return switch (ReassignmentStage.of(image, id)) {
+            case ReassignmentStage.Ready _ when isLeaderCorrupt && removesReplicas ->
+                    Optional.of(corruptLeader(image, id));
             case ReassignmentStage.CatchingUp _ when isLeaderCorrupt ->
                     Optional.of(corruptLeader(image, id));
             case ReassignmentStage.Queued _,

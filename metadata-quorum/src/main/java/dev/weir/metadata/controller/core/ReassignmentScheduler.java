@@ -121,12 +121,15 @@ final class ReassignmentScheduler {
                 : next;
     }
 
-    /// Returns whether completion would keep only corrupt replicas and delete those from which they
-    /// are being repaired. This can happen when the replication factor is lowered.
+    /// Returns whether completion would keep only corrupt in-sync replicas and delete another,
+    /// which can happen when the replication factor is lowered. That replica may have the only
+    /// intact copy of their corrupt records, even if it is out of sync or corrupt elsewhere.
     private static boolean removesLastIntactReplica(
             TopicIdPartition id, PartitionState state, DecisionContext context) {
-        var intact = state.isr().stream().filter(node -> !context.isCorrupt(id, node)).toList();
-        return !intact.isEmpty() && intact.stream().noneMatch(state.targetReplicas()::contains);
+        return !state.targetReplicas().containsAll(state.replicas())
+                && state.isr().stream()
+                        .filter(state.targetReplicas()::contains)
+                        .allMatch(node -> context.isCorrupt(id, node));
     }
 
     /// Returns whether elections rely on the replica to have all committed records.

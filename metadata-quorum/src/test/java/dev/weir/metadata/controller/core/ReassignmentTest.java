@@ -140,6 +140,20 @@ class ReassignmentTest {
     }
 
     @Test
+    void keepsCorruptReplicasThatMayHaveWhatTheOnlyTargetReplicaLacks() {
+        var context = allLive(image);
+        List.of(1, 2, 3).forEach(node -> withFault(context, node, ReplicaFault.DAMAGED));
+        var command =
+                new ControllerCommand.AlterReassignments(
+                        new TreeMap<>(Map.of(P0, List.of(2))), false);
+
+        image = image.with(accepted(CommandDispatcher.decide(command, context)).records());
+
+        assertThat(p0(image).replicas()).containsExactly(1, 2, 3);
+        assertThat(ReassignmentScheduler.nextBatch(context.with(image))).isEmpty();
+    }
+
+    @Test
     void doesNotWaitForAStayingReplicaWhoseDiskIsFull() {
         reassign(1, 2, 4);
         setIsr(1, 3, 4);
