@@ -13,10 +13,8 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
 
-import org.jspecify.annotations.Nullable;
-
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 import java.nio.file.Files;
@@ -45,19 +43,7 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
     @Parameters(paramLabel = "DIR", description = "The directory of one partition.")
     private Path directory = Path.of("");
 
-    @Option(
-            names = "--topic",
-            required = true,
-            paramLabel = "TOPIC",
-            description = "An existing topic.")
-    private String topic = "";
-
-    @Option(
-            names = "--partition",
-            paramLabel = "P",
-            description =
-                    "The target partition. Default: the partition number in the directory's name.")
-    private @Nullable Integer partition;
+    @Mixin private RestoreTargetOptions target = new RestoreTargetOptions();
 
     private Consumer<Record> sink = _ -> {};
     private final TransactionOutcomes outcomes = new TransactionOutcomes();
@@ -67,7 +53,7 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
 
     @Override
     String topicName() {
-        return topic;
+        return target.topic();
     }
 
     @Override
@@ -81,22 +67,18 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
                             + " is not a partition directory: for quarantined records, use"
                             + " 'weir quarantine restore'");
         }
-        int target = partition == null ? id.get().partition() : partition;
-        try (var restorer = new RecordRestorer(client, topic, target)) {
+        var restorer = target.open(client, id.get()::partition);
+        try (restorer) {
             findOutcomes();
             sink = restorer::send;
             LogInspector.inspect(new RealDisk(), directory, this);
         }
-        out().println(
-                        isJsonOutput()
-                                ? JsonBuilder.object()
-                                        .put("topic", topic)
-                                        .put("partition", target)
-                                        .put("records", records)
-                                        .put("skippedRecords", skippedRecords)
-                                        .put("problems", problems)
-                                : "restored %d record(s) to partition %d of %s"
-                                        .formatted(records, target, topic));
+        var counts =
+                JsonBuilder.object()
+                        .put("records", records)
+                        .put("skippedRecords", skippedRecords)
+                        .put("problems", problems);
+        out().println(isJsonOutput() ? restorer.addTargetTo(counts) : restorer.summary(records));
         if (skippedRecords > 0 && !isJsonOutput()) {
             out().printf(
                             "skipped %d record(s) of transactions that were aborted or had not"

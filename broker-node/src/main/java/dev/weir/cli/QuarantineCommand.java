@@ -6,8 +6,6 @@ import dev.weir.api.v1.QuarantineEntry;
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.client.WeirClient;
 
-import org.jspecify.annotations.Nullable;
-
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -133,18 +131,7 @@ final class QuarantineCommand extends Subcommand.Group {
         @Parameters(paramLabel = "ID", description = ID_HELP)
         private String id = "";
 
-        @Option(
-                names = "--topic",
-                required = true,
-                paramLabel = "TOPIC",
-                description = "An existing topic.")
-        private String topic = "";
-
-        @Option(
-                names = "--partition",
-                paramLabel = "P",
-                description = "The target partition. Default: the entry's partition number.")
-        private @Nullable Integer partition;
+        @Mixin private RestoreTargetOptions target = new RestoreTargetOptions();
 
         @Option(
                 names = "--include-uncommitted",
@@ -153,24 +140,23 @@ final class QuarantineCommand extends Subcommand.Group {
 
         @Override
         String topicName() {
-            return topic;
+            return target.topic();
         }
 
         @Override
         void run(WeirClient client) {
-            int target =
-                    partition == null
-                            ? find(client.admin().listQuarantine(0), id).getPartition()
-                            : partition;
             var scan = new QuarantineScan(client.admin(), id, includesUncommitted, err());
-            try (var restorer = new RecordRestorer(client, topic, target)) {
+            var restorer =
+                    target.open(
+                            client,
+                            () -> find(client.admin().listQuarantine(0), id).getPartition());
+            try (restorer) {
                 scan.run((record, _) -> restorer.send(record));
             }
             out().println(
                             isJsonOutput()
-                                    ? scan.toJson().put("topic", topic).put("partition", target)
-                                    : "restored %d record(s) to partition %d of %s"
-                                            .formatted(scan.records(), target, topic));
+                                    ? restorer.addTargetTo(scan.toJson())
+                                    : restorer.summary(scan.records()));
             scan.requireIntact();
         }
     }

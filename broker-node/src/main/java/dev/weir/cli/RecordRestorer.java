@@ -43,6 +43,16 @@ final class RecordRestorer implements AutoCloseable {
         var _ = producer.send(copy).whenComplete((_, cause) -> failure.compareAndSet(null, cause));
     }
 
+    /// Adds the topic and the partition to a command's JSON output.
+    JsonBuilder addTargetTo(JsonBuilder json) {
+        return json.put("topic", topic).put("partition", partition);
+    }
+
+    /// Returns the line that reports a completed restore.
+    String summary(long records) {
+        return "restored %d record(s) to partition %d of %s".formatted(records, partition, topic);
+    }
+
     private void requireNoFailure() {
         var cause = failure.get();
         if (cause != null) {

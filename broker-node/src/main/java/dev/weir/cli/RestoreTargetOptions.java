@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.client.WeirClient;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Option;
+
+import java.util.function.IntSupplier;
+
+/// The options that name the partition to which a command restores stored records.
+final class RestoreTargetOptions {
+
+    @Option(
+            names = "--topic",
+            required = true,
+            paramLabel = "TOPIC",
+            description = "An existing topic.")
+    private String topic = "";
+
+    @Option(
+            names = "--partition",
+            paramLabel = "P",
+            description = "The target partition. Default: the number of the records' partition.")
+    private @Nullable Integer partition;
+
+    String topic() {
+        return topic;
+    }
+
+    /// Returns a writer for the target. Fails if it does not exist.
+    ///
+    /// @param sourcePartition called only if no partition was given
+    RecordRestorer open(WeirClient client, IntSupplier sourcePartition) {
+        return new RecordRestorer(
+                client, topic, partition == null ? sourcePartition.getAsInt() : partition);
+    }
+}
