@@ -88,6 +88,8 @@ class DamagedReplicaTest {
         run("cluster reassign t --partition 0 --to 2 --wait");
 
         assertThat(keys()).containsOnly("keep", "other");
+        awaitOutput("quarantine list --output json", "\"entries\":[]");
+        assertThat(operator.run("cluster health").toString()).doesNotContain("RECORDS_QUARANTINED");
     }
 
     @ParameterizedTest

@@ -577,8 +577,8 @@ public final class LogDirectory implements AutoCloseable {
     }
 
     /// Clears [#isUnverified]. Call it once all of the directory's logs have been opened with the
-    /// [dev.weir.log.recovery.RecoveryMode] that an unverified directory requires, or have their own
-    /// marker. Durable on return.
+    /// [dev.weir.log.recovery.RecoveryMode] that an unverified directory requires, or have their
+    /// own marker. Durable on return.
     public void markVerified() {
         DiskFailureMarker.markVerified(disk, path);
         unverified = false;

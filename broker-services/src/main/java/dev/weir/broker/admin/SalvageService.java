@@ -256,8 +256,7 @@ public final class SalvageService {
         CompletableFuture<Result> execute(PartitionState state) {
             return plan(state)
                     .thenApply(this::requireAvailable)
-                    .thenCompose(
-                            result -> execute(result.plan(), state).thenApply(_ -> result));
+                    .thenCompose(result -> execute(result.plan(), state).thenApply(_ -> result));
         }
 
         private CompletionStage<Void> execute(SalvagePlan plan, PartitionState scanned) {

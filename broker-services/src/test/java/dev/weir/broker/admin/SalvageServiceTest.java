@@ -21,10 +21,13 @@ import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.controller.core.ControllerCommand.Attributed;
+import dev.weir.metadata.controller.core.ControllerCommand.ElectLeaders;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
@@ -34,6 +37,7 @@ import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -43,10 +47,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 
-/// Tests a salvage on node 1 when the partition gets a leader before the salvage's own election.
+/// Tests the order of a salvage's steps on node 1, and a leader that precedes its own election.
 class SalvageServiceTest {
 
     private static final UUID TOPIC = new UUID(1, 1);
+
+    private final List<String> steps = new ArrayList<>();
 
     @Test
     void salvageFailsIfAnotherReplicaBecameLeaderFirst() {
@@ -61,8 +67,34 @@ class SalvageServiceTest {
         assertThat(salvageOvertakenBy(1).join().plan().nodeId()).isEqualTo(1);
     }
 
-    private static CompletableFuture<SalvageService.Result> salvageOvertakenBy(int leader) {
-        var cluster = new Cluster(leader);
+    @Test
+    void lossIsRecordedBeforeTheLogIsRebuilt() {
+        var level =
+                new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, FeatureLevelSet.RECOVERY_LEVEL);
+        var cluster =
+                new StubMetadataSource(imageLedBy(OptionalInt.empty()).with(List.of(level))) {
+                    @Override
+                    public CompletionStage<CommandOutcome> submit(
+                            ControllerCommand command, Duration timeout) {
+                        var election = (ElectLeaders) ((Attributed) command).command();
+                        steps.add(election.kind().name());
+                        return CompletableFuture.completedStage(
+                                new CommandOutcome.Committed(
+                                        new CommandResult.LeadersElected(election.partitions()),
+                                        0));
+                    }
+                };
+
+        assertThat(salvage(cluster).join().plan().nodeId()).isEqualTo(1);
+
+        assertThat(steps).containsExactly("BEFORE_SALVAGE", "rebuild in epoch 1", "UNCLEAN");
+    }
+
+    private CompletableFuture<SalvageService.Result> salvageOvertakenBy(int leader) {
+        return salvage(new Cluster(leader));
+    }
+
+    private CompletableFuture<SalvageService.Result> salvage(StubMetadataSource cluster) {
         return new SalvageService(
                         1,
                         new AccessControl(Authorizer.ALLOW_ALL),
@@ -100,7 +132,7 @@ class SalvageServiceTest {
                         new PartitionCreated(TOPIC, 0, state)));
     }
 
-    private static final class CorruptReplica implements ReplicaSalvage {
+    private final class CorruptReplica implements ReplicaSalvage {
         @Override
         public CompletableFuture<Boolean> isCorrupt() {
             throw new UnsupportedOperationException();
@@ -131,6 +163,7 @@ class SalvageServiceTest {
         @Override
         public CompletableFuture<Void> rebuild(
                 int leaderEpoch, SalvagePlan plan, IntFunction<ReplicaSalvage> replicas) {
+            steps.add("rebuild in epoch " + leaderEpoch);
             return CompletableFuture.completedFuture(null);
         }
     }

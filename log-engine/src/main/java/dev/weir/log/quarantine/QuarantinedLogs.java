@@ -32,7 +32,8 @@ public final class QuarantinedLogs {
 
     private static final String DISCARDED_PREFIX = "discarded-";
     private static final Pattern NAME =
-            Pattern.compile("([^.]+)\\.(\\d{1,18})\\.(truncated|damaged|removed|replaced|orphaned)");
+            Pattern.compile(
+                    "([^.]+)\\.(\\d{1,18})\\.(truncated|damaged|removed|replaced|orphaned)");
 
     private final Disk disk;
     private final Path path;

@@ -96,7 +96,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         this.flusher =
                 new PartitionFlusher(context.flushScheduler(), this::post, this::onFlushEnded);
         this.replacedLogs = new ReplacedLogMonitor(log, context);
-        this.truncation = new TruncationTask(log, replacedLogs, context.threads().blockingIo(), this::post);
+        this.truncation =
+                new TruncationTask(log, replacedLogs, context.threads().blockingIo(), this::post);
         this.cleanup = new LogCleanupCoordinator(log, context.threads(), this::post);
         this.pushStreams = new FollowerPushStreams(log, context, this::post);
         this.credit =
@@ -282,7 +283,10 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
             }
         }
         wantsTicks =
-                view.wantsTicks() || truncation.isAwaitingRetry() || pushStreams.isAwaitingRetry() || (!closed && replacedLogs.wantsTicks());
+                view.wantsTicks()
+                        || truncation.isAwaitingRetry()
+                        || pushStreams.isAwaitingRetry()
+                        || (!closed && replacedLogs.wantsTicks());
         if (draining && replica.isDrained()) {
             drained.complete(null);
         }
@@ -388,7 +392,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 }
                 case ReplicaEffect.ResetTo(var reset) -> {
                     justAppended = null;
-                    truncation.reset(reset, replica.uncleanEpoch(), replica.isElectable(), wallMs());
+                    truncation.reset(
+                            reset, replica.uncleanEpoch(), replica.isElectable(), wallMs());
                 }
                 case ReplicaEffect.ReportCommittedTruncation report ->
                         reportCommittedTruncation(report);

@@ -43,7 +43,11 @@ final class TruncationTask {
     private boolean isAwaitingRetry;
     private long retryAtMs;
 
-    TruncationTask(PartitionLog log, ReplacedLogMonitor replacedLogs, Executor executor, Consumer<PartitionMailboxMessage> mailbox) {
+    TruncationTask(
+            PartitionLog log,
+            ReplacedLogMonitor replacedLogs,
+            Executor executor,
+            Consumer<PartitionMailboxMessage> mailbox) {
         this.log = log;
         this.replacedLogs = replacedLogs;
         this.executor = executor;
@@ -89,7 +93,8 @@ final class TruncationTask {
                 () -> {
                     var history = LeaderEpochHistory.decode(reset.epochHistory().duplicate());
                     var states = producers(reset).orElseThrow();
-                    RecordDisposer.reset(log, reset, history, states, uncleanEpoch, isElectable, nowMs);
+                    RecordDisposer.reset(
+                            log, reset, history, states, uncleanEpoch, isElectable, nowMs);
                     replacedLogs.reload();
                     return new ReplicaEvent.ResetDone(reset.logStart());
                 });

@@ -458,9 +458,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         try {
             partition =
                     quarantine.open(
-                            next,
-                            unverifiedLogs.contains(next.id()),
-                            lastHighWatermark(next.id()));
+                            next, unverifiedLogs.contains(next.id()), lastHighWatermark(next.id()));
             pendingRetries.remove(next.id());
             corrupt.remove(next.id());
             unverifiedLogs.remove(next.id());

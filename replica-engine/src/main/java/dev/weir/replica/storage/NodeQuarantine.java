@@ -114,8 +114,8 @@ public final class NodeQuarantine {
         return new Usage(entries, bytes);
     }
 
-    /// Sets the action that runs after entries were added, changed or deleted, on a background thread that
-    /// may block. Several changes may share one run.
+    /// Sets the action that runs after entries were added, changed or deleted, on a background
+    /// thread that may block. Several changes may share one run.
     public void setListener(Runnable listener) {
         for (var directory : directories) {
             var isQueued = new AtomicBoolean();

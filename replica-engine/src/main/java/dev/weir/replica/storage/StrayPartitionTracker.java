@@ -101,6 +101,7 @@ final class StrayPartitionTracker {
     synchronized void onImageApplied(Set<TopicIdPartition> assigned, long metadataOffset) {
         if (!hasScanned) {
             hasScanned = true;
+            reportAbandonedCopies(assigned);
             for (var id : onDisk()) {
                 if (assigned.contains(id)) {
                     continue;
@@ -124,6 +125,24 @@ final class StrayPartitionTracker {
         assignedOffset = metadataOffset;
     }
 
+    /// A replica that was removed while the node was down will not finish copying the log that it
+    /// replaced. It may not even have files, and so be no stray.
+    private void reportAbandonedCopies(Set<TopicIdPartition> assigned) {
+        var quarantine = directory.quarantine();
+        try {
+            for (var entry : quarantine.list()) {
+                if (!assigned.contains(entry.partition())) {
+                    quarantine.replaced(entry.partition()).forEach(quarantine::markOverdue);
+                }
+            }
+        } catch (LogException e) {
+            LOG.atWarn()
+                    .addKeyValue("directory", directory.path())
+                    .setCause(e)
+                    .log("Failed to check the quarantine for the logs of removed replicas");
+        }
+    }
+
     /// Stops treating a partition as a stray. Must be called before its log is opened; waits if its
     /// files are being deleted.
     synchronized void onAssigned(TopicIdPartition id) {
@@ -133,8 +152,8 @@ final class StrayPartitionTracker {
 
     /// Removes the files that an earlier replica left behind, before a reassignment adds a new one.
     /// The old log may be from other metadata, so its leader epochs would prove nothing. It is kept
-    /// until the new replica has copied its offsets. A possible orphan is quarantined. Blocks on the
-    /// disk.
+    /// until the new replica has copied its offsets. A possible orphan is quarantined. Blocks on
+    /// the disk.
     ///
     /// Does nothing for the first image, in which the files belong to the replica that is being
     /// added.

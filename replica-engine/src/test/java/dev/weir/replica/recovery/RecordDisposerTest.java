@@ -97,7 +97,8 @@ class RecordDisposerTest {
         var reset =
                 new ReplicaMessage.Reset(
                         new ReplicationSessionId(new UUID(1, 1), 1), 9, 50, none, none);
-        RecordDisposer.reset(log, reset, LeaderEpochHistory.empty(), states, uncleanEpoch, false, 1);
+        RecordDisposer.reset(
+                log, reset, LeaderEpochHistory.empty(), states, uncleanEpoch, false, 1);
 
         assertThat(log.logStartOffset()).isEqualTo(50);
         assertThat(quarantined(directory)).isEqualTo(from(firstQuarantined));

@@ -611,6 +611,14 @@ class DataDirectoryTest {
             assertThat(quarantine.list()).hasSize(1);
             assertThat(quarantine.usage().entries()).isZero();
         }
+        try (var directory = open()) {
+            directory.onRegistered(4);
+            directory.partitions().apply(4, List.of(added(0)));
+
+            assertThat(new NodeQuarantine(List.of(directory)).usage().entries())
+                    .as("after the reassignment was cancelled while the node was down")
+                    .isEqualTo(1);
+        }
     }
 
     @Test
@@ -660,7 +668,8 @@ class DataDirectoryTest {
             directory.strays().recordOrigin(TIMELINES, 2);
             directory
                     .strays()
-                    .setUncleanEpochs(_ -> isTopicDeleted ? OptionalInt.empty() : OptionalInt.of(0));
+                    .setUncleanEpochs(
+                            _ -> isTopicDeleted ? OptionalInt.empty() : OptionalInt.of(0));
             var partitions = (DirectoryPartitionRegistry) directory.partitions();
 
             nowMs[0] = StrayPartitionTracker.DELETE_DELAY_MS - 1;

@@ -99,6 +99,15 @@ class ReassignmentHealthTest {
     }
 
     @Test
+    void reportsRemovalOfReplicasFromCorruptPartitionAsBlocked() {
+        cluster.target = List.of(1);
+        cluster.isLeaderCorrupt = true;
+
+        assertThat(finding(HealthCode.REASSIGNMENTS_BLOCKED).detail())
+                .startsWith("The leader, node 1, has corrupt records");
+    }
+
+    @Test
     void reportsReassignmentWithoutLeaderAsBlocked() {
         reassignFrom3To4();
         cluster.partitionLeader = OptionalInt.empty();
