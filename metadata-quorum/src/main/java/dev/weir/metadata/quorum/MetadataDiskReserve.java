@@ -12,7 +12,8 @@ final class MetadataDiskReserve {
     /// Each term adds a log segment, so this covers more than twenty elections.
     private static final int BALLAST_INODES = 32;
 
-    /// What Ratis needs to start or to begin a term: a preallocated log segment and small files.
+    /// The space that Ratis needs to start or to begin a term: a preallocated log segment and small
+    /// files.
     private static final long RATIS_BYTES = 2L << 20;
 
     private static final int RATIS_INODES = 4;
