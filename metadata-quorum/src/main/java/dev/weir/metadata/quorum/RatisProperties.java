@@ -32,12 +32,8 @@ final class RatisProperties {
     }
 
     private static void network(RaftProperties properties, String host, int port) {
-        // GatedRaftTransport selects gRPC, because the other transports advance a diverged
-        // follower's match index.
         GrpcConfigKeys.Server.setHost(properties, host);
         GrpcConfigKeys.Server.setPort(properties, port);
-        // Epoll would unpack a native library into /tmp, which may be mounted noexec.
-        GrpcConfigKeys.setUseEpoll(properties, false);
     }
 
     private static void elections(
@@ -56,8 +52,9 @@ final class RatisProperties {
                 properties, ms(15_000L + tuning.maxElectionTimeoutMs()));
         // By default, a leader that lost its majority starts no election for 10 s.
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, ms(2_000));
+        // After this time, entries for an unreachable follower are resent only as often as
+        // heartbeats.
         RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, ms(10_000));
-        RaftServerConfigKeys.Notification.setNoLeaderTimeout(properties, ms(10_000));
         // By default, a peer that has been unreachable for 20 s is retried only every 5 s.
         // After the last listed attempt, Ratis retries without a delay.
         RaftServerConfigKeys.Log.Appender.setRetryPolicy(
