@@ -24,7 +24,9 @@ final class QuorumPortChecker {
 
     /// Makes Ratis throw instead of exiting the process. Also restores the JVM's default uncaught
     /// exception handler, which a Ratis class initializer replaces with one that exits.
-    static void disableSystemExit() {
+    ///
+    /// Synchronized, because a second voter in the process would save and restore that handler.
+    static synchronized void disableSystemExit() {
         var handler = Thread.getDefaultUncaughtExceptionHandler();
         ExitUtils.disableSystemExit();
         ExitUtils.setTerminateOnUncaughtException(false);
