@@ -8,13 +8,22 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+
 import com.google.gson.JsonParser;
 
 import dev.weir.broker.config.LoggingFormat;
 import dev.weir.broker.config.LoggingLevel;
 
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorageImpl;
+import org.apache.ratis.util.SizeInBytes;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
@@ -22,6 +31,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -68,6 +78,37 @@ class LoggingTest {
         log.error("real failure", new IOException("raft-meta.conf.tmp: Input/output error"));
 
         assertThat(text()).contains("real failure").doesNotContain("lost rename");
+    }
+
+    @Test
+    void dropsTheErrorOfTwoRatisThreadsThatStoreTheVotersAtOnce(@TempDir Path directory)
+            throws IOException {
+        Logging.start(LoggingLevel.INFO, Map.of(), LoggingFormat.TEXT, out);
+        var unfiltered = new ListAppender<ILoggingEvent>();
+        unfiltered.start();
+        ((Logger) RaftStorage.LOG).addAppender(unfiltered);
+        try (var storage =
+                (RaftStorageImpl)
+                        RaftStorage.newBuilder()
+                                .setDirectory(directory.toFile())
+                                .setOption(RaftStorage.StartupOption.FORMAT)
+                                .setStorageFreeSpaceMin(SizeInBytes.valueOf(0))
+                                .build()) {
+            storage.initialize();
+            Runnable write =
+                    () -> storage.writeRaftConfiguration(LogEntryProto.getDefaultInstance());
+
+            await("one thread has lost the race")
+                    .until(
+                            () -> {
+                                var other = Thread.ofPlatform().start(write);
+                                write.run();
+                                other.join();
+                                return !unfiltered.list.isEmpty();
+                            });
+        }
+
+        assertThat(text()).doesNotContain("ERROR");
     }
 
     @Test

@@ -15,7 +15,7 @@ import java.time.Duration;
 final class RaftServerShutdown {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftServerShutdown.class);
-    private static final Duration TIMEOUT = Duration.ofSeconds(15);
+    static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     private RaftServerShutdown() {}
 

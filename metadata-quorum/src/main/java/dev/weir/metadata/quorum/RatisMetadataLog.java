@@ -40,6 +40,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashSet;
@@ -214,6 +215,11 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
 
     AdaptiveElectionTimeouts timeouts() {
         return timeouts;
+    }
+
+    /// Returns this node's member of the Raft group, for tests of the behaviour of Ratis.
+    RaftServer.Division division() {
+        return division;
     }
 
     RaftPeerId peerId() {
@@ -605,13 +611,18 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     /// server to stop.
     @Override
     public void close() {
+        close(RaftServerShutdown.TIMEOUT);
+    }
+
+    /// Like [#close()], but waits up to `timeout` for the server to stop.
+    void close(Duration timeout) {
         if (isClosed) {
             return;
         }
         transferLeadership();
         isClosed = true;
         stateMachine.markClosing();
-        RaftServerShutdown.stop(server);
+        RaftServerShutdown.stop(server, timeout);
     }
 
     /// Describes a startup failure. It checks the log first, in order to name a corrupt file and

@@ -38,6 +38,13 @@ class RatisDocTest {
     }
 
     @Test
+    void namesATestInEveryRow() throws IOException {
+        var rows = Files.readAllLines(PAGE).stream().filter(line -> line.startsWith("|")).skip(2);
+
+        assertThat(rows).isNotEmpty().allMatch(row -> row.matches(".* `\\w+Test#\\w+` \\|"));
+    }
+
+    @Test
     void listsEveryClassThatUsesReflection() throws IOException {
         var page = Files.readString(PAGE);
 

@@ -1,26 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import static dev.weir.metadata.quorum.QuorumTestNode.get;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.metadata.QuorumException;
+import dev.weir.metadata.history.ImageLookupResult;
+import dev.weir.metadata.identity.DirectoryIdentity;
 import dev.weir.metadata.identity.MetadataDirectory;
+import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.log.ProposalOutcome;
+import dev.weir.metadata.quorum.RatisHooks.Point;
+import dev.weir.metadata.quorum.peer.QuorumTls;
+import dev.weir.metadata.quorum.peer.VoterAdmissionGate;
+import dev.weir.metadata.quorum.peer.VoterConnections;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.util.ExitUtils;
+import org.apache.ratis.util.TimeDuration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,17 +32,31 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.slf4j.helpers.NOPLogger;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSession;
 
 /// Tests [RatisMetadataLog] as a single voter, with a [RecordingLogListener] as its state machine.
 @Execution(ExecutionMode.CONCURRENT)
@@ -153,6 +170,101 @@ class RatisMetadataLogTest {
     }
 
     @Test
+    void keepsRunningAfterSnapshotFailsWithUncheckedException() {
+        var listener = new RecordingLogListener();
+        var config =
+                QuorumConfigFixtures.with(
+                        QuorumConfigFixtures.tuning(
+                                new QuorumConfig.SnapshotConfig(1, 1, 3_600_000, 1 << 20)),
+                        config(directory));
+        var log = startLeader(config, listener);
+        var hasFailed = new AtomicBoolean();
+        listener.beforeSnapshot(
+                () -> {
+                    hasFailed.set(true);
+                    throw new IllegalStateException("expected");
+                });
+        proposeAll(log, "a");
+        await("a snapshot has failed").untilTrue(hasFailed);
+
+        assertThat(proposeAll(log, "b"))
+                .singleElement()
+                .isInstanceOf(ProposalOutcome.Applied.class);
+    }
+
+    @Test
+    void installsSnapshotOnlyAfterWritingTheEntriesThatItHasAccepted() throws IOException {
+        var identity = MetadataDirectory.identityOf(directory);
+        var diskResponds = new CompletableFuture<Boolean>();
+        var accepted = new AtomicInteger();
+        var hooks = new RatisHooks();
+        open.add(hooks);
+        hooks.on(Point.START_LOG_WORKER, identity.peerId(), _ -> diskResponds.join());
+        hooks.on(Point.ENTRIES_ACCEPTED, identity.peerId(), _ -> accepted.incrementAndGet());
+        // Without the wait, the installation ends within this time.
+        hooks.on(
+                Point.INSTALL_SNAPSHOT,
+                identity.peerId(),
+                _ -> diskResponds.completeOnTimeout(true, 500, TimeUnit.MILLISECONDS));
+        var listener = new RecordingLogListener();
+        var log = start(joining(), listener);
+        var snapshot = new ByteArrayOutputStream();
+        new RecordingLogListener().writeSnapshot(snapshot);
+
+        try (var leader = new ScriptedLeader("1-" + UUID.randomUUID(), 1, identity, log.port())) {
+            var replies = IntStream.range(0, 200).mapToObj(i -> leader.append(i, "a", -1)).toList();
+            await("the entries are accepted").until(() -> accepted.get() == replies.size());
+            var installed = get(leader.installSnapshot(1_000, snapshot.toByteArray()));
+            diskResponds.complete(true);
+
+            assertThat(installed.getServerReply().getSuccess()).isTrue();
+            assertThat(get(replies.getLast()).getServerReply().getSuccess()).isTrue();
+            get(leader.append(1_001, "b", 1_001));
+            await("the next entry is applied").until(() -> listener.texts().equals(List.of("b")));
+        } finally {
+            diskResponds.complete(true);
+        }
+    }
+
+    @Test
+    void closeReturnsWhileTheApplyThreadHangs() throws InterruptedException {
+        var listener = new RecordingLogListener();
+        var log = startLeader(config(directory), listener);
+        var applyThread = new CompletableFuture<Thread>();
+        var resumed = new CompletableFuture<Boolean>();
+        listener.beforeApply(
+                () -> {
+                    applyThread.complete(Thread.currentThread());
+                    resumed.join();
+                });
+        var _ = log.propose(RecordingLogListener.bytes("a"));
+        var hung = get(applyThread);
+
+        try {
+            get(
+                    CompletableFuture.runAsync(
+                            () -> log.close(Duration.ofMillis(50)), Thread::startVirtualThread));
+        } finally {
+            resumed.complete(true);
+            // It still writes a snapshot.
+            hung.join();
+        }
+    }
+
+    @Test
+    void haltsWhenTheLogCannotBeWritten() throws IOException {
+        var log = startLeader(config(directory), new RecordingLogListener());
+        // The next term starts this segment.
+        Files.createSymbolicLink(
+                raftFile("log_inprogress_" + (log.lastIndex() + 1)), temporary.resolve("no/file"));
+
+        log.stepDown();
+
+        await("the failure is reported").until(() -> !halts.reasons().isEmpty());
+        assertThat(halts.reasons().getFirst()).contains("can no longer be written");
+    }
+
+    @Test
     void haltsWhenAnEntryCannotBeApplied() {
         var log = startLeader(config(directory), new RecordingLogListener());
 
@@ -199,6 +311,64 @@ class RatisMetadataLogTest {
     }
 
     @Test
+    void firstElectionDoesNotWaitForTheElectionTimeout() {
+        var tuning = QuorumConfigFixtures.tuning(3_600_000, QuorumConfig.SnapshotConfig.DEFAULT);
+
+        var log =
+                startLeader(
+                        QuorumConfigFixtures.with(tuning, config(directory)),
+                        new RecordingLogListener());
+
+        assertThat(log.term()).isOne();
+    }
+
+    @Test
+    void timeoutOfTheFirstElectionGrowsOnASlowMachine() throws ReflectiveOperationException {
+        var log = start(joining(), new RecordingLogListener());
+        var nextTimeout = log.division().getClass().getDeclaredMethod("getRandomElectionTimeout");
+        nextTimeout.setAccessible(true);
+
+        log.timeouts().update(4_000);
+
+        // The configured upper bound is 400 ms.
+        await("Ratis chooses a longer timeout")
+                .until(
+                        () -> (TimeDuration) nextTimeout.invoke(log.division()),
+                        timeout -> timeout.toLong(TimeUnit.MILLISECONDS) > 400);
+    }
+
+    @Test
+    void ratisExpectsTheCertificateOfTheVoterThatItCalls() throws IOException {
+        var tls = new RecordingTls();
+        var held = MetadataDirectory.open(directory, NODE, null);
+        open.add(held);
+        var gate =
+                new VoterAdmissionGate(
+                        held,
+                        VoterConnections.of(tls),
+                        () -> ClusterImage.EMPTY,
+                        _ -> new ImageLookupResult.Unavailable(0, 0),
+                        halts);
+        open.add(gate);
+        var listener = new RecordingLogListener();
+        var log = RatisMetadataLog.start(config(directory), held, listener, gate, halts);
+        open.add(log);
+        await("leader").until(listener::isReady);
+
+        try (var other = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            var next = new ArrayList<>(log.voters());
+            next.add(RaftPeerIds.peer("8-" + UUID.randomUUID(), "127.0.0.1", other.getLocalPort()));
+            var _ = log.setVoters(log.voters(), next);
+
+            await("a connection accepts only node 8")
+                    .until(
+                            () ->
+                                    tls.expected.stream()
+                                            .anyMatch(ids -> ids.test(8) && !ids.test(9)));
+        }
+    }
+
+    @Test
     void failsWhenPortIsInUse() throws IOException {
         try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var config =
@@ -234,24 +404,42 @@ class RatisMetadataLogTest {
     @Test
     void rejectsMessageAddressedToAnotherVoter() {
         var log = startLeader(config(directory), new RecordingLogListener());
-        var groupId = RaftGroupId.valueOf(MetadataDirectory.identityOf(directory).clusterId());
-        var header =
-                RaftRpcRequestProto.newBuilder()
-                        .setRequestorId(ByteString.copyFromUtf8("8-" + UUID.randomUUID()))
-                        .setReplyId(ByteString.copyFromUtf8("9-" + UUID.randomUUID()))
-                        .setRaftGroupId(
-                                RaftGroupIdProto.newBuilder().setId(groupId.toByteString()));
-        var request = RequestVoteRequestProto.newBuilder().setServerRequest(header).build();
-        var channel =
-                NettyChannelBuilder.forAddress("127.0.0.1", log.port()).usePlaintext().build();
-        try {
-            var voter = RaftServerProtocolServiceGrpc.newBlockingStub(channel);
+        var clusterId = MetadataDirectory.identityOf(directory).clusterId();
+        var other = new DirectoryIdentity(clusterId, 9, UUID.randomUUID());
 
-            assertThatThrownBy(() -> voter.requestVote(request))
+        // No other check applies to this request.
+        try (var leader = new ScriptedLeader("8-" + UUID.randomUUID(), 1, other, log.port())) {
+            assertThatThrownBy(leader::requestElection)
                     .hasMessageContaining("addressed to another voter");
-        } finally {
-            channel.shutdownNow();
         }
+    }
+
+    @Test
+    void requestsNoVoteBeforeAnotherVoterHasCheckedThisOne() {
+        var requests = new AtomicInteger();
+        var hooks = new RatisHooks();
+        open.add(hooks);
+        var peerId = MetadataDirectory.identityOf(directory).peerId();
+        hooks.on(Point.SEND_REQUEST, peerId, _ -> requests.incrementAndGet());
+        var log = start(withAbsentVoter(UUID.randomUUID()), new RecordingLogListener());
+
+        await("an election starts").until(log::startPreVoteIfLeaderless);
+        await("it has failed, so that another can start").until(log::startPreVoteIfLeaderless);
+
+        assertThat(requests).hasValue(0);
+    }
+
+    @Test
+    void grantsNoVoteBeforeTheCandidateHasCheckedThisVoter() {
+        var directoryId = UUID.randomUUID();
+        var log = start(withAbsentVoter(directoryId), new RecordingLogListener());
+        var identity = MetadataDirectory.identityOf(directory);
+
+        try (var candidate = new ScriptedLeader("1-" + directoryId, 5, identity, log.port())) {
+            assertThatThrownBy(candidate::requestVote).hasMessageContaining("rejected the request");
+        }
+
+        assertThat(log.term()).isZero();
     }
 
     @Test
@@ -260,6 +448,14 @@ class RatisMetadataLogTest {
 
         assertThatThrownBy(() -> ExitUtils.terminate(1, "expected", NOPLogger.NOP_LOGGER))
                 .isInstanceOf(ExitUtils.ExitException.class);
+    }
+
+    @Test
+    void ratisDoesNotHandleTheUncaughtExceptionsOfOtherThreads() {
+        startLeader(config(directory), new RecordingLogListener());
+
+        assertThat(String.valueOf(Thread.getDefaultUncaughtExceptionHandler()))
+                .doesNotContain(ExitUtils.class.getName());
     }
 
     /// Every write to `/dev/full` fails for lack of space.
@@ -333,13 +529,29 @@ class RatisMetadataLogTest {
         return QuorumConfigFixtures.singleVoter(of, NODE);
     }
 
+    /// Returns the configuration of a voter that waits until a leader adds it.
+    private QuorumConfig joining() {
+        var other = new QuorumConfig.Voter(1, UUID.randomUUID(), "127.0.0.1", 9);
+        return QuorumConfigFixtures.with(List.of(other), config(directory));
+    }
+
+    /// Returns the configuration of two voters. The other one is node 1, and does not run.
+    private QuorumConfig withAbsentVoter(UUID directoryId) {
+        var own = MetadataDirectory.identityOf(directory).directoryId();
+        var voters =
+                List.of(
+                        new QuorumConfig.Voter(1, directoryId, "127.0.0.1", 9),
+                        new QuorumConfig.Voter(NODE, own, "127.0.0.1", 10));
+        return QuorumConfigFixtures.with(voters, config(directory));
+    }
+
     private RatisMetadataLog start(QuorumConfig config, RecordingLogListener listener) {
         var held = MetadataDirectory.open(config.directory(), NODE, null);
         open.add(held);
         RaftGroupDirectory.check(held);
-        var log =
-                RatisMetadataLog.start(
-                        config, held, listener, QuorumConfigFixtures.gate(held, halts), halts);
+        var gate = QuorumConfigFixtures.gate(held, halts);
+        open.add(gate);
+        var log = RatisMetadataLog.start(config, held, listener, gate, halts);
         open.add(log);
         return log;
     }
@@ -388,5 +600,48 @@ class RatisMetadataLogTest {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /// Records which nodes each outgoing connection would accept. It has no certificates.
+    private static final class RecordingTls implements QuorumTls {
+        private final List<IntPredicate> expected = new CopyOnWriteArrayList<>();
+
+        @Override
+        public SSLContext newClientContext(IntPredicate isExpected) {
+            expected.add(isExpected);
+            try {
+                return SSLContext.getDefault();
+            } catch (NoSuchAlgorithmException e) {
+                throw new AssertionError(e);
+            }
+        }
+
+        @Override
+        public boolean acceptsPlaintext() {
+            return false;
+        }
+
+        @Override
+        public boolean connectsInPlaintext() {
+            return false;
+        }
+
+        @Override
+        public int handshakeTimeoutMs() {
+            return 60_000;
+        }
+
+        @Override
+        public SSLEngine newServerEngine() {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public int nodeId(SSLSession session) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void onRefused(InetSocketAddress peer, Refusal refusal) {}
     }
 }

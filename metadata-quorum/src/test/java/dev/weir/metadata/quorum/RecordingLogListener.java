@@ -20,13 +20,30 @@ final class RecordingLogListener implements MetadataLogListener {
     private final List<String> events = new ArrayList<>();
     private long readyTerm = -1;
 
+    private volatile Runnable beforeApply = () -> {};
+    private volatile Runnable beforeSnapshot = () -> {};
+
+    /// Sets an action that may block the apply thread.
+    void beforeApply(Runnable action) {
+        beforeApply = action;
+    }
+
+    /// Sets an action that may throw.
+    void beforeSnapshot(Runnable action) {
+        beforeSnapshot = action;
+    }
+
     static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
     @Override
-    public synchronized ApplyStatus apply(long index, long term, byte[] batch) {
-        var text = new String(batch, StandardCharsets.UTF_8);
+    public ApplyStatus apply(long index, long term, byte[] batch) {
+        beforeApply.run();
+        return apply(new String(batch, StandardCharsets.UTF_8));
+    }
+
+    private synchronized ApplyStatus apply(String text) {
         if (text.startsWith("x")) {
             return ApplyStatus.SKIPPED;
         }
@@ -40,6 +57,7 @@ final class RecordingLogListener implements MetadataLogListener {
 
     @Override
     public synchronized void writeSnapshot(OutputStream out) throws IOException {
+        beforeSnapshot.run();
         var data = new DataOutputStream(out);
         data.writeInt(texts.size());
         for (var text : texts) {

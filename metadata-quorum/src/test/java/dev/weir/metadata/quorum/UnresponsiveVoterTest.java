@@ -5,17 +5,9 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import dev.weir.metadata.quorum.RatisHooks.Point;
+
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
-import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -30,19 +22,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Tests a quorum of three voters in which one voter does not respond to some or all requests.
 @Tag("long")
 class UnresponsiveVoterTest {
-    private static final String APPEND_ENTRIES = "RaftServerImpl.appendEntries";
-    private static final String REQUEST_VOTE = "RaftServerImpl.requestVote";
-
     /// More than the 8 requests that Ratis sends without an acknowledgement.
     private static final int CHANGES = 12;
 
     @TempDir private Path temporary;
     private final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+    private final RatisHooks hooks = new RatisHooks();
     private VoterCluster cluster;
     private int leader;
     private int faulty;
@@ -62,8 +53,7 @@ class UnresponsiveVoterTest {
     @AfterEach
     void resumeAndClose() {
         resumed.complete(true);
-        List.of(APPEND_ENTRIES, REQUEST_VOTE, GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST)
-                .forEach(CodeInjectionForTesting::remove);
+        hooks.close();
         cluster.close();
     }
 
@@ -80,6 +70,47 @@ class UnresponsiveVoterTest {
 
         assertThat(appenderCpuNs(faulty) - startCpuNs)
                 .isLessThan((System.nanoTime() - startNs) / 10);
+    }
+
+    /// By default, Ratis waits 1 s after the tenth failure, which is two heartbeat intervals here.
+    @Test
+    void leaderKeepsTryingStoppedFollowerAtLeastAsOftenAsItSendsHeartbeats() {
+        var attempts = countRequestsTo(faulty);
+        var heartbeats = countRequestsTo(healthy);
+        cluster.stop(faulty);
+        awaitMore(attempts, 11);
+
+        attempts.set(0);
+        awaitMore(heartbeats, 5);
+
+        assertThat(attempts).hasValueGreaterThanOrEqualTo(5);
+    }
+
+    /// By default, Ratis waits 10 s. The test is repeated if a busy machine makes it take as long.
+    @Test
+    void leaderThatLostItsMajorityIsSoonElectedAgain() {
+        cluster.stop(faulty);
+        var isDisconnected = new AtomicBoolean();
+        hooks.on(Point.APPEND_ENTRIES, cluster.peerId(healthy), _ -> failIf(isDisconnected.get()));
+        // The follower cannot win an election.
+        hooks.on(Point.SEND_REQUEST, cluster.peerId(healthy), _ -> failIf(true));
+
+        await("an election within 8 s")
+                .until(
+                        () -> {
+                            isDisconnected.set(true);
+                            await("the leader steps down").until(() -> !isLeader(leader));
+                            isDisconnected.set(false);
+                            long startNs = System.nanoTime();
+                            await("it is elected again").until(() -> isLeader(leader));
+                            return Duration.ofNanos(System.nanoTime() - startNs).toSeconds() < 8;
+                        });
+    }
+
+    private static void failIf(boolean isDisconnected) {
+        if (isDisconnected) {
+            throw new IllegalStateException("disconnected");
+        }
     }
 
     @Test
@@ -107,17 +138,22 @@ class UnresponsiveVoterTest {
         blockEntries();
         cluster.alter("1");
         // The leader neither votes nor wins an election, as if it hung.
-        var leaderId = peerId(leader);
-        CodeInjectionForTesting.put(
-                REQUEST_VOTE,
-                (voter, candidate, _) ->
-                        List.of(String.valueOf(voter), String.valueOf(candidate)).contains(leaderId)
-                                && resumed.join());
+        var leaderId = cluster.peerId(leader);
+        hooks.on(Point.REQUEST_VOTE, leaderId, _ -> resumed.join());
+        for (int voter : List.of(faulty, healthy)) {
+            hooks.on(
+                    Point.REQUEST_VOTE,
+                    cluster.peerId(voter),
+                    call -> {
+                        if (call.sender().equals(leaderId)) {
+                            resumed.join();
+                        }
+                    });
+        }
 
         handOverTo(faulty);
 
-        await("the voter with the longer log is the leader")
-                .until(() -> status(healthy).role() == QuorumStatus.Role.LEADER);
+        await("the voter with the longer log is the leader").until(() -> isLeader(healthy));
     }
 
     /// Every write to `/dev/full` fails for lack of space.
@@ -155,29 +191,35 @@ class UnresponsiveVoterTest {
 
     /// Makes the faulty voter hang on the current leader's entries, but not on its heartbeats.
     private void blockEntries() {
-        var from = peerId(leader);
-        var to = peerId(faulty);
-        CodeInjectionForTesting.put(
-                APPEND_ENTRIES,
-                (local, remote, arguments) ->
-                        String.valueOf(local).equals(to)
-                                && String.valueOf(remote).equals(from)
-                                && ((AppendEntriesRequestProto) arguments[1]).getEntriesCount() > 0
-                                && resumed.join());
+        var from = cluster.peerId(leader);
+        hooks.on(
+                Point.APPEND_ENTRIES,
+                cluster.peerId(faulty),
+                call -> {
+                    var request = (AppendEntriesRequestProto) call.arguments().get(1);
+                    if (call.sender().equals(from) && request.getEntriesCount() > 0) {
+                        resumed.join();
+                    }
+                });
     }
 
     private AtomicInteger countRequestsTo(int nodeId) {
         var count = new AtomicInteger();
-        var to = peerId(nodeId);
-        CodeInjectionForTesting.put(
-                GrpcServicesImpl.GRPC_SEND_SERVER_REQUEST,
-                (_, _, arguments) -> {
-                    if (arguments[0] instanceof AppendEntriesRequestProto request
-                            && request.getServerRequest().getReplyId().toStringUtf8().equals(to)) {
-                        count.incrementAndGet();
-                    }
-                    return true;
-                });
+        var to = cluster.peerId(nodeId);
+        for (int sender : cluster.running().keySet()) {
+            hooks.on(
+                    Point.SEND_REQUEST,
+                    cluster.peerId(sender),
+                    call -> {
+                        if (call.arguments().getFirst() instanceof AppendEntriesRequestProto request
+                                && request.getServerRequest()
+                                        .getReplyId()
+                                        .toStringUtf8()
+                                        .equals(to)) {
+                            count.incrementAndGet();
+                        }
+                    });
+        }
         return count;
     }
 
@@ -188,55 +230,23 @@ class UnresponsiveVoterTest {
 
     /// Returns the CPU time of the leader's thread that replicates to a follower.
     private long appenderCpuNs(int nodeId) {
-        var name = "->" + peerId(nodeId);
-        var thread =
-                Thread.getAllStackTraces().keySet().stream()
-                        .filter(each -> each.getName().contains(name))
-                        .filter(each -> each.getName().endsWith("LogAppenderDaemon"))
-                        .findFirst()
-                        .orElseThrow();
-        return ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId());
+        return ManagementFactory.getThreadMXBean()
+                .getThreadCpuTime(cluster.appenderThread(nodeId).threadId());
     }
 
     /// Sends the request with which a stalled leader makes a follower start an election without a
     /// pre-vote. The leader itself would choose the follower.
     private void handOverTo(int nodeId) {
-        var status = status(leader);
-        var groupId = RaftGroupId.valueOf(status.clusterId()).toByteString();
-        var request =
-                StartLeaderElectionRequestProto.newBuilder()
-                        .setServerRequest(
-                                RaftRpcRequestProto.newBuilder()
-                                        .setRequestorId(ByteString.copyFromUtf8(peerId(leader)))
-                                        .setReplyId(ByteString.copyFromUtf8(peerId(nodeId)))
-                                        .setRaftGroupId(
-                                                RaftGroupIdProto.newBuilder().setId(groupId)))
-                        .setLeaderLastEntry(TermIndex.valueOf(status.term(), 0).toProto())
-                        .build();
-        var endpoint = cluster.voter(nodeId).endpoint();
-        var channel =
-                NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port())
-                        .usePlaintext()
-                        .build();
-        try {
-            var reply =
-                    RaftServerProtocolServiceGrpc.newBlockingStub(channel)
-                            .startLeaderElection(request);
-            assertThat(reply.getServerReply().getSuccess()).isTrue();
-        } finally {
-            channel.shutdownNow();
+        try (var scripted = ScriptedLeader.of(node(leader).quorum(), node(nodeId).quorum())) {
+            assertThat(scripted.requestElection()).isTrue();
         }
     }
 
-    private QuorumStatus status(int nodeId) {
-        return node(nodeId).quorum().status();
+    private boolean isLeader(int nodeId) {
+        return node(nodeId).quorum().status().role() == QuorumStatus.Role.LEADER;
     }
 
     private QuorumTestNode node(int nodeId) {
         return Objects.requireNonNull(cluster.running().get(nodeId));
-    }
-
-    private String peerId(int nodeId) {
-        return nodeId + "-" + cluster.voter(nodeId).directoryId();
     }
 }

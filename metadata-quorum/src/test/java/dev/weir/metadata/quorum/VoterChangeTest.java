@@ -13,10 +13,10 @@ import dev.weir.metadata.controller.core.ControllerCommand.AddVoter;
 import dev.weir.metadata.controller.core.ControllerCommand.RemoveVoter;
 import dev.weir.metadata.controller.core.ControllerCommand.ReplaceVoters;
 import dev.weir.metadata.controller.core.ControllerCommand.VoterCommand;
+import dev.weir.metadata.quorum.RatisHooks.Point;
 import dev.weir.metadata.record.QuorumVoter;
 import dev.weir.testkit.FreePorts;
 
-import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -40,10 +40,8 @@ class VoterChangeTest {
             QuorumConfigFixtures.tuning(
                     400, new QuorumConfig.SnapshotConfig(20, 1, 3_600_000, 4 << 10));
 
-    private static final String INSTALL_SNAPSHOT = "RaftServerImpl.installSnapshot";
-    private static final String RUN_LOG_WORKER = "SegmentedRaftLogWorker.runWorker";
-
     @TempDir private Path temporary;
+    private final RatisHooks hooks = new RatisHooks();
     private VoterCluster cluster;
 
     @BeforeEach
@@ -53,6 +51,7 @@ class VoterChangeTest {
 
     @AfterEach
     void closeAndAssertNoHalt() {
+        hooks.close();
         cluster.close();
     }
 
@@ -94,10 +93,10 @@ class VoterChangeTest {
         }
         var voter = cluster.format(2);
         var installed = new CompletableFuture<Boolean>();
-        inject(
-                INSTALL_SNAPSHOT,
-                voter,
-                () -> installed.completeOnTimeout(true, 4, TimeUnit.SECONDS).join());
+        hooks.on(
+                Point.INSTALL_SNAPSHOT,
+                cluster.peerId(2),
+                _ -> installed.completeOnTimeout(true, 4, TimeUnit.SECONDS).join());
         cluster.start(2);
 
         assertThat(change(new AddVoter(voter))).hasSize(2).contains(voter);
@@ -111,11 +110,11 @@ class VoterChangeTest {
         cluster.alter("0");
         cluster.stop(3);
         var diskResponds = new CompletableFuture<Boolean>();
-        inject(RUN_LOG_WORKER, cluster.voter(3), diskResponds::join);
-        inject(
-                INSTALL_SNAPSHOT,
-                cluster.voter(3),
-                () -> diskResponds.completeOnTimeout(true, 1, TimeUnit.SECONDS));
+        hooks.on(Point.START_LOG_WORKER, cluster.peerId(3), _ -> diskResponds.join());
+        hooks.on(
+                Point.INSTALL_SNAPSHOT,
+                cluster.peerId(3),
+                _ -> diskResponds.completeOnTimeout(true, 1, TimeUnit.SECONDS));
         try {
             var slow = cluster.start(3);
             await("the follower has a leader").until(() -> slow.quorum().leaderHint().isPresent());
@@ -134,19 +133,6 @@ class VoterChangeTest {
         } finally {
             diskResponds.complete(true);
         }
-    }
-
-    /// Runs `action` whenever Ratis passes an injection point on one voter.
-    private static void inject(String point, QuorumVoter voter, Runnable action) {
-        var peerId = voter.nodeId() + "-" + voter.directoryId();
-        CodeInjectionForTesting.put(
-                point,
-                (local, _, _) -> {
-                    if (String.valueOf(local).equals(peerId)) {
-                        action.run();
-                    }
-                    return true;
-                });
     }
 
     @Test

@@ -111,6 +111,20 @@ final class VoterCluster implements AutoCloseable {
         return voter;
     }
 
+    String peerId(int nodeId) {
+        return nodeId + "-" + voter(nodeId).directoryId();
+    }
+
+    /// Returns the leader's thread that replicates to a follower.
+    Thread appenderThread(int nodeId) {
+        var name = "->" + peerId(nodeId);
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(each -> each.getName().contains(name))
+                .filter(each -> each.getName().endsWith("LogAppenderDaemon"))
+                .findFirst()
+                .orElseThrow();
+    }
+
     QuorumConfig config(int nodeId) {
         var port = voter(nodeId).endpoint().port();
         var singleVoter =
@@ -181,12 +195,14 @@ final class VoterCluster implements AutoCloseable {
 
     /// Commits a configuration change that [#hasApplied] can detect.
     void alter(String value) {
-        var command =
-                new ControllerCommand.AlterConfigs(
-                        new ConfigTarget.OfScope(new ConfigScope.Cluster()),
-                        new TreeMap<>(Map.of("segment.ms", Optional.of("1000" + value))),
-                        false);
-        assertThat(decide(command)).isInstanceOf(CommandOutcome.Committed.class);
+        assertThat(decide(alterCommand(value))).isInstanceOf(CommandOutcome.Committed.class);
+    }
+
+    static ControllerCommand alterCommand(String value) {
+        return new ControllerCommand.AlterConfigs(
+                new ConfigTarget.OfScope(new ConfigScope.Cluster()),
+                new TreeMap<>(Map.of("segment.ms", Optional.of("1000" + value))),
+                false);
     }
 
     static boolean hasApplied(QuorumTestNode node, String value) {

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum;
+
+import static dev.weir.metadata.quorum.QuorumTestNode.get;
+import static dev.weir.testkit.Await.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.metadata.controller.core.CommandOutcome;
+import dev.weir.metadata.controller.core.ControllerCommand.AddVoter;
+import dev.weir.metadata.quorum.RatisHooks.Point;
+import dev.weir.testkit.Await;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/// Tests what voters do without waiting for a timer of Ratis. The election timeout is an hour, so
+/// no timer starts an election or sends a heartbeat during a test. Node 1 is the first leader.
+class QuorumWithoutTimersTest {
+
+    private static final QuorumConfig.Tuning TUNING =
+            QuorumConfigFixtures.tuning(3_600_000, QuorumConfig.SnapshotConfig.DEFAULT);
+
+    /// More than the 8 requests that Ratis sends without an acknowledgement.
+    private static final int CHANGES = 12;
+
+    @TempDir private Path temporary;
+    private final RatisHooks hooks = new RatisHooks();
+    private final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
+    private VoterCluster cluster;
+
+    @AfterEach
+    void resumeAndClose() {
+        resumed.complete(true);
+        hooks.close();
+        cluster.running().values().forEach(node -> node.quorum().disableLeadershipTransfer());
+        cluster.close();
+    }
+
+    @Test
+    void heartbeatCommitsNothingUntilTheLogsAreCompared() {
+        start(2);
+        // The follower has the entry that reported the last commit, but not that entry's commit.
+        long commitIndex = voter(2).status().commitIndex();
+
+        // A new stream starts a comparison.
+        try (var leader = ScriptedLeader.of(voter(1), voter(2))) {
+            var reply = get(leader.heartbeat(commitIndex + 1));
+
+            assertThat(reply.getServerReply().getSuccess()).isTrue();
+            assertThat(reply.getFollowerCommit()).isEqualTo(commitIndex);
+            await("a heartbeat after the comparison commits the entry")
+                    .until(
+                            () -> get(leader.heartbeat(commitIndex + 1)).getFollowerCommit(),
+                            committed -> committed == commitIndex + 1);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void followerIsElectedWhenTheLeaderHasExited() {
+        start(3);
+        voter(1).disableLeadershipTransfer();
+
+        // Stopping a voter ends its streams in an orderly way, whereas these two break.
+        try (var toSecond = ScriptedLeader.of(voter(1), voter(2));
+                var toThird = ScriptedLeader.of(voter(1), voter(3))) {
+            get(toSecond.heartbeat(0));
+            get(toThird.heartbeat(0));
+            cluster.stop(1);
+        }
+
+        await("a follower is elected").until(() -> isLeader(2) || isLeader(3));
+    }
+
+    @Test
+    @Tag("long")
+    void stalledLeaderHandsOverToAFollower() {
+        start(2);
+        var leader = voter(1);
+        // This blocks the apply thread, as a hung write to the metadata history would.
+        var _ = leader.imageAtLeast(leader.image().offset() + 1).thenRun(resumed::join);
+
+        var _ = leader.gateway().submit(VoterCluster.alterCommand("1"), Await.TIMEOUT);
+
+        await("the follower is elected").until(() -> isLeader(2));
+    }
+
+    /// By default, Ratis abandons a request after 3 s.
+    @Test
+    @Tag("long")
+    void candidateWaitsForSlowVote() {
+        start(2);
+        hooks.on(
+                Point.REQUEST_VOTE,
+                cluster.peerId(1),
+                _ -> resumed.completeOnTimeout(true, 3_500, TimeUnit.MILLISECONDS).join());
+
+        try (var leader = ScriptedLeader.of(voter(1), voter(2))) {
+            assertThat(leader.requestElection()).isTrue();
+        }
+
+        await("the candidate is elected").until(() -> isLeader(2));
+    }
+
+    /// A test cannot make Ratis lose the signal of an acknowledgement, because there is no
+    /// injection point in that window. It can show that the appender does not depend on the signal.
+    @Test
+    void appenderChecksForAcknowledgementsWithoutBeingSignalled() {
+        start(3);
+        hooks.on(Point.APPEND_ENTRIES, cluster.peerId(3), _ -> resumed.join());
+        for (var i = 1; i <= CHANGES; i++) {
+            cluster.alter(Integer.toString(i));
+        }
+        var threads = ManagementFactory.getThreadMXBean();
+        long appender = cluster.appenderThread(3).threadId();
+        long waits = threads.getThreadInfo(appender).getWaitedCount();
+
+        await("the appender wakes up repeatedly")
+                .until(() -> threads.getThreadInfo(appender).getWaitedCount() >= waits + 10);
+    }
+
+    /// Adds the voters one by one, because a first election of several voters can be split.
+    private void start(int count) {
+        cluster = new VoterCluster(temporary, TUNING).startAll(1);
+        for (var nodeId = 2; nodeId <= count; nodeId++) {
+            var added = cluster.format(nodeId);
+            cluster.start(nodeId);
+            assertThat(cluster.decide(new AddVoter(added)))
+                    .isInstanceOf(CommandOutcome.Committed.class);
+        }
+        cluster.alter("0");
+        for (var node : cluster.running().values()) {
+            await("the voter is up to date").until(() -> VoterCluster.hasApplied(node, "0"));
+            var quorum = node.quorum();
+            for (var other : quorum.status().voters()) {
+                if (other.nodeId() != quorum.identity().nodeId()) {
+                    await("the voters know each other").until(() -> quorum.isConfirmedBy(other));
+                }
+            }
+        }
+    }
+
+    private MetadataQuorum voter(int nodeId) {
+        return cluster.running().get(nodeId).quorum();
+    }
+
+    private boolean isLeader(int nodeId) {
+        return voter(nodeId).status().role() == QuorumStatus.Role.LEADER;
+    }
+}
