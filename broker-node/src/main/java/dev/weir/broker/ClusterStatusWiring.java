@@ -69,7 +69,11 @@ record ClusterStatusWiring(
                         new EffectiveConfigs(dependencies.config()),
                         incidents,
                         collector,
-                        dependencies.config().kafkaAdvertisedAddress() != null);
+                        dependencies.config().kafkaAdvertisedAddress() != null,
+                        node ->
+                                dependencies
+                                        .config()
+                                        .mayFormWithout(node.nodeId(), node.internalEndpoint()));
         ClusterGauges.register(dependencies.metrics(), metadata, health, disks);
         return new ClusterStatusWiring(
                 new ClusterStatusService(metadata, access, collector, peers), health, incidents);

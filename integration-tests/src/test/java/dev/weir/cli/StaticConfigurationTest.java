@@ -133,6 +133,22 @@ class StaticConfigurationTest {
     }
 
     @Test
+    @Tag("long")
+    void healthGivesANoticeUntilAnAddedNodeIsListed() {
+        operator.configureStatically(1, 2);
+        var address = operator.get(2, "internal.listen.address");
+        operator.set(2, "cluster.bootstrap", address);
+        cluster.start(1, 2);
+        operator.awaitHealthy();
+
+        await(() -> operator.runOn(1, "cluster health --output json").out(), "NODES_NOT_LISTED");
+        assertThat(operator.runOn(1, "explain cluster").out())
+                .contains("does not list node(s) [2]", address);
+        assertThat(operator.runOn(2, "explain cluster").succeeded())
+                .doesNotContain("does not list");
+    }
+
+    @Test
     void emptyNodeWithAnotherClusterIdFailsAsMisconfigured() {
         operator.configureStatically(3, 3);
         operator.set(3, "cluster.id", UUID.randomUUID().toString());

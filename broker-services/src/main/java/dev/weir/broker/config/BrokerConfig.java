@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
+import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigUnit;
 import dev.weir.metadata.config.NameSuggester;
@@ -218,6 +219,20 @@ public final class BrokerConfig {
                         getOrElse(BrokerConfigKey.CLUSTER_BOOTSTRAP, List::of).stream())
                 .distinct()
                 .toList();
+    }
+
+    /// Returns whether this is a static configuration that lists neither a node's id nor its
+    /// internal address. Empty nodes would then form a new cluster without consulting that node.
+    public boolean mayFormWithout(int otherId, Endpoint internalAddress) {
+        return !initialNodes().isEmpty()
+                && quorumVoters().isEmpty()
+                && !initialVoterIds().contains(otherId)
+                && bootstrapAddresses().stream()
+                        .noneMatch(
+                                listed ->
+                                        listed.port() == internalAddress.port()
+                                                && listed.host()
+                                                        .equalsIgnoreCase(internalAddress.host()));
     }
 
     /// Returns whether this file makes any newly formatted node start a quorum of its own: its

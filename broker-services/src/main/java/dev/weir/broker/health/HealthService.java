@@ -20,6 +20,7 @@ import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.broker.status.core.NodeReport.ProcessInfo;
 import dev.weir.mailbox.StreamTimer;
+import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.BrokerRegistration;
@@ -34,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /// Reports the health of the cluster on demand, by collecting metadata and node status reports and
 /// passing them to [HealthEvaluator].
@@ -77,24 +79,28 @@ public final class HealthService {
     private final OutageStartTracker incidents;
     private final ClusterStatusCollector collector;
     private final boolean hasKafkaGateway;
+    private final Predicate<BrokerRegistration> isUnlisted;
     private final ResultCache<Inputs, ClusterHealth> health = new ResultCache<>();
     private final ResultCache<Inputs, NodeList> nodes = new ResultCache<>();
 
     /// @param incidents must be subscribed to the metadata
     /// @param hasKafkaGateway whether `kafka.advertised.address` is set
+    /// @param isUnlisted tests whether this node has a static configuration that omits a node
     public HealthService(
             MetadataSource metadata,
             AccessControl access,
             EffectiveConfigs configs,
             OutageStartTracker incidents,
             ClusterStatusCollector collector,
-            boolean hasKafkaGateway) {
+            boolean hasKafkaGateway,
+            Predicate<BrokerRegistration> isUnlisted) {
         this.metadata = metadata;
         this.access = access;
         this.configs = configs;
         this.incidents = incidents;
         this.collector = collector;
         this.hasKafkaGateway = hasKafkaGateway;
+        this.isUnlisted = isUnlisted;
     }
 
     /// Evaluates the cluster's health for a client. The status covers the whole cluster, but the
@@ -183,6 +189,10 @@ public final class HealthService {
                 clusterStatus,
                 collector.trends(),
                 hasKafkaGateway,
+                image.brokers().all().stream()
+                        .filter(broker -> isUnlisted.test(broker.registration()))
+                        .map(BrokerState::nodeId)
+                        .toList(),
                 visibility);
     }
 

@@ -35,6 +35,8 @@ import java.util.SortedMap;
 /// @param trends the lag trend of each consumer group, by group id
 /// @param hasKafkaGateway whether Kafka clients use one address for the whole cluster, so that no
 ///   client depends on the client addresses of the nodes
+/// @param unlistedIds the registered nodes that the evaluating node's static configuration does not
+///   list; empty if it has none
 /// @param visibility the topics and groups that the findings may name and describe
 public record ClusterFacts(
         int nodeId,
@@ -46,6 +48,7 @@ public record ClusterFacts(
         ClusterStatus clusterStatus,
         Map<String, LagTrend> trends,
         boolean hasKafkaGateway,
+        List<Integer> unlistedIds,
         Visibility visibility) {
 
     /// Returns whether a node is fenced or not registered.

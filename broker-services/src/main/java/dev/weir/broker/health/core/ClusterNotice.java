@@ -20,6 +20,7 @@ public record ClusterNotice(Code code, String title, String detail, String comma
         DECOMMISSION_UNFINISHED,
         NODE_DECOMMISSIONED,
         QUORUM_NOT_FAULT_TOLERANT,
+        NODES_NOT_LISTED,
         NODES_WITHOUT_RACK,
         TOO_FEW_RACKS,
         SINGLE_REPLICA_TOPICS,

@@ -3,14 +3,16 @@ package dev.weir.broker.health.core;
 
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.explain.core.ReassignmentFindings;
+import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
-/// Derives the [ClusterNotice]s about reassignments, decommissions and upgrades from the metadata.
+/// Derives the [ClusterNotice]s about reassignments, decommissions, unlisted nodes and upgrades.
 final class ClusterNotices {
 
     private ClusterNotices() {}
@@ -44,6 +46,7 @@ final class ClusterNotices {
                                 ""));
             }
         }
+        unlisted(facts).ifPresent(notices::add);
         upgrade(image).ifPresent(notices::add);
         return notices;
     }
@@ -79,6 +82,30 @@ final class ClusterNotices {
                         + command
                         + "' again.",
                 command);
+    }
+
+    private static Optional<ClusterNotice> unlisted(ClusterFacts facts) {
+        var nodes =
+                facts.members().stream()
+                        .filter(broker -> facts.unlistedIds().contains(broker.nodeId()))
+                        .toList();
+        if (nodes.isEmpty()) {
+            return Optional.empty();
+        }
+        var addresses =
+                nodes.stream()
+                        .map(broker -> broker.registration().internalEndpoint().toString())
+                        .collect(Collectors.joining(","));
+        return Optional.of(
+                new ClusterNotice(
+                        ClusterNotice.Code.NODES_NOT_LISTED,
+                        "The configuration of node %d does not list node(s) %s"
+                                .formatted(
+                                        facts.nodeId(),
+                                        nodes.stream().map(BrokerState::nodeId).toList()),
+                        "If the listed nodes lose their volumes, they form a second cluster. Add %s to cluster.bootstrap on all nodes. This notice ends at the next restart."
+                                .formatted(addresses),
+                        ""));
     }
 
     private static Optional<ClusterNotice> upgrade(ClusterImage image) {

@@ -211,6 +211,7 @@ final class ClusterFactsBuilder {
                 ClusterStatus.of(reports, recordTimes, NOW_MS),
                 trends,
                 hasKafkaGateway,
+                List.of(),
                 visibility);
     }
 
