@@ -173,7 +173,8 @@ public final class ReplicaAssignmentApplier {
                                 settings.partition(),
                                 settings.log(),
                                 image.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL
-                                        && state.mustRecordTornTail(nodeId)));
+                                        && state.mustRecordTornTail(nodeId),
+                                image.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL));
             }
         }
     }

@@ -103,6 +103,10 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     @GuardedBy("applyLock")
     private final Set<TopicIdPartition> awaitingResignation = new HashSet<>();
 
+    /// Its calls for one partition do not overlap: they happen while metadata is applied or a
+    /// partition is reopened. A lazy open is the exception, but its partition is never tracked.
+    private final InitialCopyTracker initialCopies;
+
     private final QuarantineManager quarantine;
     private final LogRepairManager repairs;
 
@@ -151,6 +155,12 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             Runnable onOpened) {
         this.directory = directory;
         this.context = context;
+        this.initialCopies =
+                new InitialCopyTracker(
+                        context.identity().nodeId(),
+                        directory,
+                        this::startsEmpty,
+                        context.onLogFailure());
         this.recovery = recovery;
         this.highWatermarks = new ConcurrentHashMap<>(highWatermarks);
         this.strays = strays;
@@ -224,6 +234,12 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         if (!hasAppliedImage) {
             filesAtStart = strays.onDisk();
             awaitsVerification = unverified;
+            for (var change : changes) {
+                if (change instanceof ReplicaAssignmentChange.Assigned found
+                        && filesAtStart.contains(found.id())) {
+                    initialCopies.recover(found);
+                }
+            }
         }
         hasAppliedImage = true;
         var opened = new ArrayList<CompletableFuture<Activation>>();
@@ -319,6 +335,15 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private Optional<Supplier<Activation>> assign(
             ReplicaAssignmentChange.Assigned next, boolean unverified) {
         var id = next.id();
+        if (initialCopies.onChanged(id, next.assignment())) {
+            LOG.atInfo()
+                    .addKeyValue("partition", id)
+                    .log(
+                            "Restarting the copy of a compacted partition, because node {} is now"
+                                    + " its leader",
+                            next.assignment().leaderId());
+            unassign(id, OptionalInt.of(next.assignment().uncleanEpoch()));
+        }
         var last = assigned.put(id, next);
         if (last != null) {
             changePartition(last, next);
@@ -328,6 +353,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             strays.discardLeftovers(id, next.assignment().uncleanEpoch());
         }
         strays.onAssigned(id);
+        initialCopies.onAdded(next);
         if (!isBeingRemoved(id) && !unverified && mayOpenLazily(next)) {
             open.put(id, lazy(next));
             return Optional.empty();
@@ -362,6 +388,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     @GuardedBy("applyLock")
     private void unassign(TopicIdPartition id, LongConsumer disposal) {
         assigned.remove(id);
+        initialCopies.onRemoved(id);
         highWatermarks.remove(id);
         pendingRetries.remove(id);
         corrupt.remove(id);
@@ -371,6 +398,10 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         quarantine.allowOpen(id);
         removals.values().removeIf(CompletableFuture::isDone);
         removals.merge(id, remove(id, disposal), CompletableFuture::allOf);
+    }
+
+    private boolean startsEmpty(TopicIdPartition id) {
+        return !quarantine.protects(id) && (isBeingRemoved(id) || !strays.mayHaveFiles(id));
     }
 
     @GuardedBy("applyLock")
@@ -456,6 +487,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
         Partition partition;
         try {
+            initialCopies.beforeOpen(next);
             partition =
                     quarantine.open(
                             next, unverifiedLogs.contains(next.id()), lastHighWatermark(next.id()));

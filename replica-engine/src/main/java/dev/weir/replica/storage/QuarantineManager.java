@@ -139,6 +139,11 @@ final class QuarantineManager {
         partition.setRefilling(refilling.contains(partition.id()));
     }
 
+    /// Returns whether the partition has quarantined files that its log has yet to replace.
+    boolean protects(TopicIdPartition id) {
+        return refilling.contains(id);
+    }
+
     /// Makes the next [#open] treat the log as corrupt. A salvage can drop records that this log
     /// has, such as those of a transaction whose outcome is lost, so the log must not continue.
     void rejectNextOpen(TopicIdPartition id) {

@@ -21,21 +21,25 @@ public sealed interface ReplicaAssignmentChange {
     ///
     /// @param mustReportTornTail whether elections rely on this log to be complete, so that it must
     ///   stay closed if it ends in invalid bytes
+    /// @param hasPurgeOffsets whether every possible leader detects a copy that may have missed a
+    ///   removed tombstone
     record Assigned(
             TopicIdPartition id,
             PartitionAssignment assignment,
             PartitionConfig config,
             LogConfig logConfig,
-            boolean mustReportTornTail)
+            boolean mustReportTornTail,
+            boolean hasPurgeOffsets)
             implements ReplicaAssignmentChange {
 
-        /// Creates the change for a replica that may truncate a torn tail.
+        /// Creates the change for a replica that may truncate a torn tail, and whose leaders have
+        /// purge offsets.
         public Assigned(
                 TopicIdPartition id,
                 PartitionAssignment assignment,
                 PartitionConfig config,
                 LogConfig logConfig) {
-            this(id, assignment, config, logConfig, false);
+            this(id, assignment, config, logConfig, false, true);
         }
 
         /// Returns the mode in which the log is opened.
