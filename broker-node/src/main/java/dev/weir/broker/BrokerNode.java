@@ -664,6 +664,7 @@ public final class BrokerNode implements AutoCloseable {
                                 () -> data.clock().anomaly().isPresent(),
                                 gc::pressure,
                                 offset -> {
+                                    metadata.onRegistered();
                                     data.onRegistered(offset);
                                     feed.start(offset, origins, joined.join()::refuseStart);
                                 },

@@ -123,6 +123,11 @@ final class NodeMetadataAccess implements AutoCloseable {
         roles.enableVoterReplacement(voterChanges);
     }
 
+    /// See [QuorumRoleManager#onRegistered].
+    void onRegistered() {
+        roles.onRegistered();
+    }
+
     /// See [QuorumRoleManager#readinessFailure].
     Optional<String> readinessFailure() {
         return roles.readinessFailure();

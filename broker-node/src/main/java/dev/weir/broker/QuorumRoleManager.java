@@ -105,6 +105,8 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
     /// The reason for which Ratis has stopped the current member; null while it runs.
     private volatile @Nullable String stopReason;
 
+    private volatile boolean isNodeRegistered;
+
     /// The node's metadata offset when the current member was started.
     private long offsetAtMemberStart;
 
@@ -204,6 +206,11 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         return member().flatMap(VoterMetadataAccess::readinessFailure);
     }
 
+    /// Records that a controller has registered this process.
+    void onRegistered() {
+        isNodeRegistered = true;
+    }
+
     /// Applies `setting` to the current member and to every later one.
     void configureMembers(Consumer<MetadataQuorum> setting) {
         memberSettings.add(setting);
@@ -246,7 +253,8 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                                 hasQuorum),
                         ConfigKeys::validate,
                         suspension.intercept(halt, this::checkSoon),
-                        this::onMemberStopped);
+                        this::onMemberStopped,
+                        () -> isNodeRegistered);
         var started = new VoterMetadataAccess(config, quorum);
         offsetAtMemberStart = source.image().offset();
         member = started;

@@ -74,6 +74,7 @@ final class QuorumRecoveryPreview {
                 .put("offset", plan.logEnd().index())
                 .put("lastChangeTime", lastChangeTime().orElse(null))
                 .put("stale", plan.isStale())
+                .put("afterRollback", plan.isAfterRollback())
                 .put("unreachableVoters", ids(plan.unreachable()))
                 .put("runningVoters", ids(plan.running()))
                 .put("partitionsInSyncHere", local)
@@ -125,6 +126,12 @@ final class QuorumRecoveryPreview {
                     "These reassignments may have completed. Queued ones are cancelled. The other"
                         + " partitions stay offline until all their replicas are running, or you"
                         + " elect a leader; see docs/guides/disaster-recovery.md.");
+        }
+        if (plan.isAfterRollback()) {
+            out.println(
+                    "This metadata was rolled back, so these numbers may be outdated. A partition"
+                        + " with several replicas stays offline until all of them are running, or"
+                        + " you elect a leader; see docs/guides/runbook.md.");
         }
         out.println();
         out.println("May be lost:");

@@ -71,8 +71,10 @@ final class RecoverQuorumCommand implements Callable<Integer> {
     @Option(
             names = "--after-rollback",
             description =
-                    "Also recover a node that is the only voter already. Use it after its metadata"
-                        + " was restored from an older copy, so that the other nodes can join it.")
+                    "Recover metadata that was restored from an older copy, even if this node is"
+                        + " the only voter already, so that the other nodes can join it. Each"
+                        + " partition then waits for all its replicas, and elects the longest log."
+                        + " It is implied if the node has halted because of the rollback.")
     private boolean isAfterRollback;
 
     @Mixin private OutputOption output = new OutputOption();

@@ -31,6 +31,7 @@ final class ServerExitCode {
                 || failure instanceof TlsException
                 || failure instanceof RegistrationException
                 || failure instanceof QuorumException.Superseded
+                || failure instanceof QuorumException.RolledBack
                 || failure instanceof QuorumException.Corrupt
                 || failure instanceof QuorumException.WipedDirectory
                 || failure instanceof StorageException.ForeignDirectory

@@ -35,7 +35,13 @@ class QuorumRecoveryPreviewTest {
                                         stable.toBuilder().targetReplicas(List.of(4)).build())));
         var plan =
                 new QuorumRecovery.Plan.Recoverable(
-                        image, RaftLogPosition.NONE, Optional.empty(), false, List.of(), List.of());
+                        image,
+                        RaftLogPosition.NONE,
+                        Optional.empty(),
+                        false,
+                        List.of(),
+                        List.of(),
+                        false);
         var text = new StringWriter();
 
         new QuorumRecoveryPreview(1, plan).print(new PrintWriter(text));

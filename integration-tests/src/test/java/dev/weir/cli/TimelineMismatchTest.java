@@ -68,28 +68,82 @@ class TimelineMismatchTest {
 
         operator.loseDisk(1);
         Files.move(snapshot, operator.dataDir(1));
-        cluster.start(1);
+        cluster.startWithoutWaiting(1);
 
-        for (int id = 2; id <= 3; id++) {
+        for (int id : new int[] {2, 3, 1}) {
             assertThat(cluster.member(id).awaitHalt()).contains("metadata was rolled back");
         }
-        cluster.startWithoutWaiting(2);
-        awaitProblem(2, "metadata was rolled back");
-        assertThat(awaitHealth("TIMELINE_MISMATCH")).contains("rolled back");
+        assertStartIsRefused();
 
-        cluster.stop(1);
         if (movesReplicasAside) {
             moveReplicasAside(1);
         }
         recoverAfterRollback();
-        cluster.start(1, 3);
+        cluster.start(1, 2, 3);
 
         awaitHealth("ORPHANED_PARTITIONS");
-        cluster.node(2).awaitReady();
         awaitRecords("shared", "before", "after");
         assertThat(storedRecords(2)).contains("orphaned");
         assertThat(storedRecords(3)).contains("orphaned");
-        assertThat(operator.runOn(1, "cluster health").out()).doesNotContain("TIMELINE_MISMATCH");
+        assertThat(operator.runOn(1, "cluster health").out())
+                .doesNotContain("TIMELINE_MISMATCH", "RECORDS_QUARANTINED");
+    }
+
+    /// Both histories write one record at offset 1, after the same leader changes.
+    @Test
+    @Tag("long")
+    void recordsThatARestoredVoterAcceptsAloneDoNotMatchThoseOfTheLostMetadata()
+            throws IOException {
+        operator.configureStatically(1, 2);
+        cluster.start(1, 2);
+        createTopic("shared", 2);
+        operator.runOn(1, "topic alter shared --config min.insync.replicas=1").succeeded();
+        produce("shared", "before");
+        cluster.stop(2);
+        cluster.stop(1);
+        var snapshot = copy(operator.dataDir(1));
+        cluster.start(1);
+        produce("shared", "first-history");
+        cluster.start(2);
+        operator.awaitHealthy();
+        cluster.stop(2);
+        operator.loseDisk(1);
+        Files.move(snapshot, operator.dataDir(1));
+        cluster.start(1);
+        produce("shared", "second-history");
+
+        cluster.startWithoutWaiting(2);
+
+        assertThat(cluster.member(1).awaitHalt()).contains("metadata was rolled back");
+        recoverAfterRollback();
+        cluster.start(1);
+        cluster.node(2).awaitReady();
+        awaitHealth("RECORDS_QUARANTINED");
+        await("one replica has quarantined its record and copied the other one")
+                .until(
+                        () ->
+                                (storedRecords(1).contains("first-history")
+                                        || storedRecords(2).contains("second-history")));
+        cluster.stop(2);
+        cluster.stop(1);
+        assertThat(segmentBytes(1)).contains("second-history");
+        assertThat(segmentBytes(2)).contains("first-history");
+    }
+
+    @Test
+    @Tag("long")
+    void restartOfTheOnlyVoterSkipsNoLeaderEpochsWhileItsObserversRun() {
+        operator.configureStatically(1, 2);
+        // The voter must continue because the observer calls, and not because its wait ends.
+        operator.set(1, "broker.session.timeout.ms", "600000");
+        cluster.start(1, 2);
+        createTopic("shared", 2);
+
+        cluster.member(1).restart();
+
+        produce("shared", "after");
+        assertThat(operator.runOn(1, "topic describe shared --output json").succeeded())
+                .containsPattern("\"leaderEpoch\": ?\\d\\b");
     }
 
     @Test
@@ -109,10 +163,7 @@ class TimelineMismatchTest {
 
         // Every attempt adds to the metadata, which thus passes the directory's offset.
         for (int attempt = 0; attempt < 3; attempt++) {
-            assertThatThrownBy(() -> cluster.start(1))
-                    .hasMessageContaining("metadata was rolled back")
-                    .extracting(ServerExitCode::of)
-                    .isEqualTo(78);
+            assertStartIsRefused();
         }
         recoverAfterRollback();
         cluster.start(1);
@@ -185,6 +236,24 @@ class TimelineMismatchTest {
         }
 
         assertBackupIsRefused("was rolled back or recovered");
+    }
+
+    private void assertStartIsRefused() {
+        assertThatThrownBy(() -> cluster.start(1))
+                .hasMessageContaining("metadata was rolled back")
+                .extracting(ServerExitCode::of)
+                .isEqualTo(78);
+    }
+
+    /// Returns the bytes of a node's segments, including the quarantined ones.
+    private String segmentBytes(int id) throws IOException {
+        var bytes = new StringBuilder();
+        try (var files = Files.walk(operator.dataDir(id))) {
+            for (var file : files.filter(each -> each.toString().endsWith(".log")).toList()) {
+                bytes.append(Files.readString(file, StandardCharsets.ISO_8859_1));
+            }
+        }
+        return bytes.toString();
     }
 
     private void assertBackupIsRefused(String cause) throws IOException {

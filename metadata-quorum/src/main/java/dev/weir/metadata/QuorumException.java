@@ -93,6 +93,23 @@ public abstract sealed class QuorumException extends MetadataException {
         }
     }
 
+    /// Observers have applied metadata that this voter lacks, because it was restored from an older
+    /// copy.
+    public static final class RolledBack extends QuorumException {
+        private static final long serialVersionUID = 1;
+
+        /// @param marker the file that records the rollback
+        public RolledBack(Path marker) {
+            super(
+                    "the cluster metadata was rolled back, and lacks changes that the nodes listed"
+                            + " in "
+                            + marker
+                            + " have applied. Put the newer metadata back, or run 'weir"
+                            + " recover-quorum --after-rollback'; see 'The metadata does not"
+                            + " continue a node's timeline' in docs/guides/runbook.md");
+        }
+    }
+
     /// `weir recover-quorum` was interrupted while it replaced the directory's files.
     public static final class RecoveryInterrupted extends QuorumException {
         private static final long serialVersionUID = 1;

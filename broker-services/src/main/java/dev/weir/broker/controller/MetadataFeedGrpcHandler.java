@@ -107,6 +107,7 @@ public final class MetadataFeedGrpcHandler
         }
         var position = TimelinePosition.parse(request.getPosition());
         observers.onCall(request.getNodeId(), position, quorum.image(), System.nanoTime());
+        quorum.onObserverCall(request.getNodeId(), position);
         var onEnd = new Runnable[1];
         var feed =
                 new MetadataFeedStream(

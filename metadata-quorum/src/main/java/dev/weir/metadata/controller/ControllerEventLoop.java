@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller;
 
+import dev.weir.common.TimelinePosition;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.controller.core.ActiveController;
 import dev.weir.metadata.controller.core.CommandOutcome;
@@ -28,6 +29,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -75,6 +77,11 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
 
     private @Nullable MetadataLog log;
     private @Nullable VoterReconfigurer voters;
+    private @Nullable RollbackHandler rollbackHandler;
+
+    /// The positions of the observers' calls that the loop has not processed yet, by node id.
+    private final ConcurrentHashMap<Integer, Optional<TimelinePosition>> observerCalls =
+            new ConcurrentHashMap<>();
 
     /// The offset of the newest image passed to the controller.
     private volatile long offset;
@@ -126,6 +133,30 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
         thread.start();
     }
 
+    /// Makes the controller check its metadata for a rollback. Call it before [#start].
+    public void setRollbackHandler(RollbackHandler handler) {
+        rollbackHandler = handler;
+    }
+
+    /// Reports that an observer has asked this voter for the metadata. Only the latest call of each
+    /// node is queued. Thread-safe.
+    ///
+    /// @param position the latest metadata that the observer has applied, if it knows
+    public void onObserverCall(int observerId, Optional<TimelinePosition> position) {
+        if (observerCalls.size() < MAX_QUEUED_COMMANDS
+                && observerCalls.put(observerId, position) == null) {
+            mailbox.add(() -> receiveObserverCall(observerId));
+        }
+    }
+
+    private void receiveObserverCall(int observerId) {
+        var position = observerCalls.remove(observerId);
+        var handler = rollbackHandler;
+        if (position != null && handler != null) {
+            handle(new ControllerEvent.ObserverCalled(observerId, position, handler.voterIds()));
+        }
+    }
+
     /// Sets the source of the time, in milliseconds, for which the threads that deliver heartbeats
     /// have been stalled, for example on a hung disk. Ticks are skipped during a stall, so that no
     /// broker times out: the controller extends all sessions by the delay of the next tick. The
@@ -170,6 +201,12 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
                 () -> {
                     offset = applied.offset();
                     handle(new ControllerEvent.BecameLeader(term, applied));
+                    var handler = rollbackHandler;
+                    if (handler != null) {
+                        boolean isColdStart =
+                                applied.position().isPresent() && !handler.isNodeRegistered();
+                        handle(new ControllerEvent.Elected(handler.voterIds(), isColdStart));
+                    }
                     sessions.onBecameLeader();
                 });
     }
@@ -323,6 +360,11 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
             execute(effect);
         }
         isActive = controller.isActive();
+        var handler = rollbackHandler;
+        if (handler != null && !controller.rollbackWitnesses().isEmpty()) {
+            rollbackHandler = null;
+            handler.onRolledBack(controller.rollbackWitnesses());
+        }
     }
 
     private void execute(ControllerEffect effect) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import dev.weir.common.TimelinePosition;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.controller.ControllerEventLoop;
@@ -39,6 +40,7 @@ import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -63,6 +65,7 @@ public final class MetadataQuorum implements AutoCloseable {
             QuorumConfig config,
             ConfigValidator configValidator,
             HaltCallback halt,
+            BooleanSupplier isNodeRegistered,
             MetadataDirectory directory) {
         this.directory = directory;
         var tuning = config.tuning();
@@ -128,6 +131,8 @@ public final class MetadataQuorum implements AutoCloseable {
             history.close();
             throw e;
         }
+        controller.setRollbackHandler(
+                new RollbackHalter(directory.path(), this::voters, isNodeRegistered, halt));
         controller.start(log, new RatisVoterReconfigurer(log, tuning.maxElectionTimeoutMs()));
         monitor = QuorumMemberWatchdog.start(log, tuning.snapshots().intervalMs(), halt);
         monitor.addCheck(() -> MetadataDiskReserve.refill(directory, tuning.ballastBytes()));
@@ -236,14 +241,23 @@ public final class MetadataQuorum implements AutoCloseable {
     ///   The process should exit, unless the cause is a [dev.weir.diskspace.DiskShortage].
     public static MetadataQuorum start(
             QuorumConfig config, ConfigValidator configValidator, HaltCallback halt) {
+        return open(config, configValidator, halt, () -> true);
+    }
+
+    private static MetadataQuorum open(
+            QuorumConfig config,
+            ConfigValidator configValidator,
+            HaltCallback halt,
+            BooleanSupplier isNodeRegistered) {
         var directory =
                 MetadataDirectory.open(config.directory(), config.nodeId(), config.clusterId());
         try {
             SupersededMarker.requireAbsent(directory.path());
             RecoveryStaging.requireNotPending(directory.path());
+            RollbackMarker.requireAbsent(directory.path());
             RaftGroupDirectory.check(directory);
             new RaftLogChecker(directory).repairSnapshots();
-            return new MetadataQuorum(config, configValidator, halt, directory);
+            return new MetadataQuorum(config, configValidator, halt, isNodeRegistered, directory);
         } catch (RuntimeException e) {
             directory.close();
             throw e;
@@ -255,13 +269,17 @@ public final class MetadataQuorum implements AutoCloseable {
     /// @param onStopped called instead of `halt`, possibly several times, once Ratis has stopped
     ///   the member. Ratis does so when the voter was removed, but also after a failure. Must not
     ///   block.
+    /// @param isNodeRegistered whether a controller has registered this node's process. Until then,
+    ///   this member's controller checks the metadata for a rollback before its first change (ADR
+    ///   0045). Must not block.
     /// @see #start(QuorumConfig, ConfigValidator, HaltCallback)
     public static MetadataQuorum start(
             QuorumConfig config,
             ConfigValidator configValidator,
             HaltCallback halt,
-            Consumer<String> onStopped) {
-        return start(
+            Consumer<String> onStopped,
+            BooleanSupplier isNodeRegistered) {
+        return open(
                 config,
                 configValidator,
                 new HaltCallback() {
@@ -274,7 +292,8 @@ public final class MetadataQuorum implements AutoCloseable {
                     public void onMemberStopped(String reason) {
                         onStopped.accept(reason);
                     }
-                });
+                },
+                isNodeRegistered);
     }
 
     /// Checks that a member could listen at `listener` now.
@@ -372,6 +391,14 @@ public final class MetadataQuorum implements AutoCloseable {
     /// claims its node id or address.
     public void setIdentityProbe(IdentityProbe probe) {
         controller.setIdentityProbe(probe);
+    }
+
+    /// Reports that an observer has asked this voter for the metadata. The node halts if such calls
+    /// prove that its metadata was rolled back (ADR 0045). Does not block.
+    ///
+    /// @param position the latest metadata that the observer has applied, if it knows
+    public void onObserverCall(int nodeId, Optional<TimelinePosition> position) {
+        controller.onObserverCall(nodeId, position);
     }
 
     /// Returns the registration that this node's controller last rejected as a duplicate.

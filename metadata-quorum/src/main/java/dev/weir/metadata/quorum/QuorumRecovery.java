@@ -63,13 +63,15 @@ public final class QuorumRecovery implements AutoCloseable {
         /// @param isStale whether it has found its disk to be an older copy and has not caught up
         /// @param unreachable the other voters that do not respond, sorted by node id
         /// @param running the other voters that respond, sorted by node id
+        /// @param isAfterRollback whether the metadata was restored from an older copy
         record Recoverable(
                 ClusterImage image,
                 RaftLogPosition logEnd,
                 Optional<Instant> lastChangeTime,
                 boolean isStale,
                 List<QuorumVoter> unreachable,
-                List<QuorumVoter> running)
+                List<QuorumVoter> running,
+                boolean isAfterRollback)
                 implements Plan {}
     }
 
@@ -95,7 +97,8 @@ public final class QuorumRecovery implements AutoCloseable {
     /// @param configured the addresses from `quorum.voters` by node id, which are called in
     ///   addition to the recorded ones
     /// @param isAfterRollback whether to recover even a sole voter, because its metadata was rolled
-    ///   back and would otherwise reuse leader epochs and producer ids
+    ///   back and would otherwise reuse leader epochs and producer ids. It is implied if the voter
+    ///   has halted for that reason.
     /// @throws QuorumException.RecoveryRefused if the node has no metadata or was removed, the
     ///   quorum is not lost, or another node is the better choice
     /// @throws dev.weir.metadata.MetadataException if the log is corrupt or superseded
@@ -123,7 +126,8 @@ public final class QuorumRecovery implements AutoCloseable {
                         .filter(voter -> !isSelf(voter))
                         .sorted(Comparator.comparingInt(voter -> RaftPeerIds.nodeId(voter.getId())))
                         .toList();
-        if (others.isEmpty() && !isAfterRollback) {
+        boolean isRolledBack = isAfterRollback || RollbackMarker.exists(directory.path());
+        if (others.isEmpty() && !isRolledBack) {
             return new Plan.AlreadySoleVoter();
         }
         var running = new HashMap<RaftPeer, RaftState>();
@@ -151,7 +155,8 @@ public final class QuorumRecovery implements AutoCloseable {
                         .filter(voter -> !running.containsKey(voter))
                         .map(RaftPeerIds::voter)
                         .toList(),
-                runningVoters);
+                runningVoters,
+                isRolledBack);
     }
 
     /// The log of a removed voter ends at its removal, and may list none of the current voters. Its
@@ -257,7 +262,10 @@ public final class QuorumRecovery implements AutoCloseable {
                         identity,
                         RaftPeerIds.peer(identity.peerId(), address.host(), address.port()),
                         recoverable.logEnd().term() + SKIPPED_TERMS,
-                        RecoveredImage.of(recoverable.image(), UUID.randomUUID()));
+                        recoverable.isAfterRollback()
+                                ? RecoveredImage.afterRollback(
+                                        recoverable.image(), UUID.randomUUID())
+                                : RecoveredImage.of(recoverable.image(), UUID.randomUUID()));
                 staging.complete(backup);
             }
         }

@@ -125,7 +125,13 @@ final class RecoveryStaging {
         try {
             if (Files.exists(stagedRaft)) {
                 var voterState = directory.path().resolve(VoterIntegrityFile.NAME);
-                for (var old : List.of(directory.raftPath(), directory.historyPath(), voterState)) {
+                var rollbackMarker = directory.path().resolve(RollbackMarker.FILE);
+                for (var old :
+                        List.of(
+                                directory.raftPath(),
+                                directory.historyPath(),
+                                voterState,
+                                rollbackMarker)) {
                     move(old, pending.resolve(directory.path().relativize(old)));
                 }
                 move(stagedRaft, directory.raftPath());

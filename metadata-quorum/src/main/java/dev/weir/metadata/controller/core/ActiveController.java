@@ -47,7 +47,7 @@ import java.util.function.Supplier;
 ///
 /// Commands are checked against the pending image: the applied metadata plus the proposals in
 /// flight. A new leader first commits an activation record, and makes no decisions until that is
-/// applied.
+/// applied and [RollbackGuard] allows it.
 ///
 /// ```
 ///              BecameLeader                 own ControllerActivated applied
@@ -94,6 +94,7 @@ public final class ActiveController {
     private final Supplier<UUID> timelineIds;
     private final BrokerHeartbeatManager sessions;
     private final DuplicateRegistrationGuard guard;
+    private final RollbackGuard rollbacks;
     private final ReportedLogEnds logEnds = new ReportedLogEnds();
     private final FaultyReplicaTracker faults = new FaultyReplicaTracker();
     private final UnconfirmedLeaders unconfirmedLeaders = new UnconfirmedLeaders();
@@ -122,6 +123,7 @@ public final class ActiveController {
         this.configValidator = configValidator;
         sessions = new BrokerHeartbeatManager(settings);
         guard = new DuplicateRegistrationGuard(settings);
+        rollbacks = new RollbackGuard(settings.sessionTimeoutMs());
     }
 
     /// Processes one event.
@@ -156,8 +158,11 @@ public final class ActiveController {
                 isMaintenanceDue = true;
             }
             case ControllerEvent.IdentifyFinished result -> onIdentified(result, effects);
+            case ControllerEvent.Elected elected -> rollbacks.onElected(elected);
+            case ControllerEvent.ObserverCalled call -> rollbacks.onCall(call, nowMs);
             case Tick _ -> tick(nowMs, effects);
         }
+        checkForRollback(nowMs, effects);
         runMaintenance(effects);
         return effects;
     }
@@ -177,6 +182,12 @@ public final class ActiveController {
     /// others, in milliseconds. It is 0 if the others are fast or unknown.
     public long toleratedWorkMs(int nodeId) {
         return sessions.toleratedWorkMs(nodeId);
+    }
+
+    /// Returns the observers that have proved that the metadata was rolled back. If there are any,
+    /// this controller makes no further change, and its node must stop.
+    public SortedSet<Integer> rollbackWitnesses() {
+        return rollbacks.witnesses();
     }
 
     /// Returns whether this node is not the quorum leader, and so needs no ticks.
@@ -248,7 +259,7 @@ public final class ActiveController {
             activate(term, effects);
         }
         if (phase instanceof Phase.Active(var term, var pending)
-                && pending.hasCapacity()
+                && mayPropose(pending)
                 && balancer.isDue(pending.image(), nowMs)) {
             propose(balancer.tick(context(pending), nowMs), List.of(), term, pending, effects);
         }
@@ -285,6 +296,7 @@ public final class ActiveController {
                 effects.add(new Activated(term, entry.batch().activationId()));
                 unconfirmedLeaders.start(image);
                 balancer.start(nowMs);
+                rollbacks.onActivated(nowMs);
                 effects.addAll(sessions.probeUnknown(image.brokers(), nowMs));
                 isMaintenanceDue = true;
                 decideWaiting(effects);
@@ -411,8 +423,25 @@ public final class ActiveController {
         }
     }
 
-    private static boolean hasCapacityFor(CommandReceived received, PendingProposals pending) {
-        return pending.hasCapacity()
+    private void checkForRollback(long nowMs, List<ControllerEffect> effects) {
+        if (!(phase instanceof Phase.Active(var term, var pending))) {
+            return;
+        }
+        rollbacks.checkCalls(applied, nowMs);
+        if (rollbacks.isBlocking()) {
+            var expired = sessions.expiredBrokers(applied.brokers());
+            var records = rollbacks.nextBatch(applied, pending, expired, nowMs);
+            propose(records, List.of(), term, pending, effects);
+            decideWaiting(effects);
+        }
+    }
+
+    private boolean mayPropose(PendingProposals pending) {
+        return pending.hasCapacity() && !rollbacks.isBlocking();
+    }
+
+    private boolean hasCapacityFor(CommandReceived received, PendingProposals pending) {
+        return mayPropose(pending)
                 && !(received.command() instanceof AlterPartition
                         && pending.inFlightCount() >= MAX_PROPOSALS_FOR_ISR_CHANGES);
     }
@@ -540,7 +569,7 @@ public final class ActiveController {
     private void runMaintenance(List<ControllerEffect> effects) {
         while ((isMaintenanceDue || !changedPartitions.isEmpty())
                 && phase instanceof Phase.Active(var term, var pending)
-                && pending.hasCapacity()) {
+                && mayPropose(pending)) {
             var context = context(pending);
             List<MetadataRecord> records =
                     isMaintenanceDue

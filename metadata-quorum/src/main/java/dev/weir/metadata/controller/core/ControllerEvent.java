@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.TimelinePosition;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataBatch;
 
+import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /// An input to the controller's state machine, such as a command, a heartbeat or a change of quorum
@@ -18,6 +21,21 @@ public sealed interface ControllerEvent {
     /// @param term the Raft term of the leadership
     /// @param applied the metadata image at that moment
     record BecameLeader(long term, ClusterImage applied) implements ControllerEvent {}
+
+    /// Directly follows [BecameLeader] on a node that checks its metadata for a rollback (ADR
+    /// 0045).
+    ///
+    /// @param voterIds the node ids of the current voters
+    /// @param isColdStart whether the metadata has a timeline, and no controller has registered
+    ///   this node's process yet
+    record Elected(List<Integer> voterIds, boolean isColdStart) implements ControllerEvent {}
+
+    /// An observer has asked this voter for the metadata. Also delivered in standby.
+    ///
+    /// @param position the latest metadata that the observer has applied, if it knows
+    /// @param voterIds the node ids of the current voters
+    record ObserverCalled(int nodeId, Optional<TimelinePosition> position, List<Integer> voterIds)
+            implements ControllerEvent {}
 
     /// This node is no longer the quorum leader.
     record LostLeadership() implements ControllerEvent {}

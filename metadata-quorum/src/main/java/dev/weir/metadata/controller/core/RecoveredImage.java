@@ -30,6 +30,10 @@ public final class RecoveredImage {
 
     private static final long SKIPPED_PRODUCER_IDS = 1_000_000_000_000L;
 
+    /// How many times as much is skipped after a rollback. A copy can be far older than a surviving
+    /// voter, and lack many changes by [EpochSkip].
+    private static final int ROLLBACK_FACTOR = 10;
+
     private RecoveredImage() {}
 
     /// Returns the recovered image, in which all brokers are fenced and no partition has a leader.
@@ -42,6 +46,21 @@ public final class RecoveredImage {
     /// @param metadataId a new random id for the metadata log and for the timeline on which it
     ///   continues. Positions that `last` lacks thus do not appear to be ancestors of the result.
     public static ClusterImage of(ClusterImage last, UUID metadataId) {
+        return recover(last, metadataId, false);
+    }
+
+    /// Like [#of], for metadata that was restored from an older copy (ADR 0045).
+    ///
+    /// Its ISRs are outdated, and records may have been acknowledged under both the lost and the
+    /// restored metadata. The replicas of a partition that has several therefore become
+    /// `recovering`. The longest log is elected uncleanly, so that the others quarantine every
+    /// record that they truncate.
+    public static ClusterImage afterRollback(ClusterImage last, UUID metadataId) {
+        return recover(last, metadataId, true);
+    }
+
+    private static ClusterImage recover(ClusterImage last, UUID metadataId, boolean isRolledBack) {
+        int factor = isRolledBack ? ROLLBACK_FACTOR : 1;
         var records = new ArrayList<MetadataRecord>();
         for (var broker : last.brokers().all()) {
             records.add(
@@ -50,7 +69,10 @@ public final class RecoveredImage {
         for (var topic : last.topics().all()) {
             for (int index = 0; index < topic.partitions().size(); index++) {
                 var state = topic.partitions().get(index);
-                var next = withoutLeader(state);
+                var next = withoutLeader(state, factor * SKIPPED_LEADER_EPOCHS);
+                if (isRolledBack && state.replicas().size() > 1) {
+                    next = withAllRecovering(next);
+                }
                 records.add(
                         state.isReassigning()
                                 ? new ReplicasChanged(
@@ -58,7 +80,8 @@ public final class RecoveredImage {
                                 : PartitionChanged.to(topic.topicId(), index, next));
             }
         }
-        records.add(new ProducerIdsAllocated(last.nextProducerId() + SKIPPED_PRODUCER_IDS, 1));
+        records.add(
+                new ProducerIdsAllocated(last.nextProducerId() + factor * SKIPPED_PRODUCER_IDS, 1));
         if (TopicDefaults.metadataId(last).isPresent()) {
             records.add(
                     new ConfigSet(
@@ -93,18 +116,19 @@ public final class RecoveredImage {
         if (!isStarted && state.addedReplicas().isEmpty()) {
             return state.toBuilder().targetReplicas(List.of()).build();
         }
-        return state.toBuilder()
+        return withAllRecovering(state).toBuilder()
                 .targetReplicas(isStarted ? state.targetReplicas() : state.originalReplicas())
-                .isr(List.of())
-                .elr(List.of())
-                .recovering(state.replicas())
                 .build();
     }
 
-    private static PartitionState withoutLeader(PartitionState state) {
+    private static PartitionState withAllRecovering(PartitionState state) {
+        return state.toBuilder().isr(List.of()).elr(List.of()).recovering(state.replicas()).build();
+    }
+
+    private static PartitionState withoutLeader(PartitionState state, int skippedEpochs) {
         return state.toBuilder()
                 .leader(OptionalInt.empty())
-                .leaderEpoch(Math.addExact(state.leaderEpoch(), SKIPPED_LEADER_EPOCHS))
+                .leaderEpoch(Math.addExact(state.leaderEpoch(), skippedEpochs))
                 .partitionEpoch(state.partitionEpoch() + 1)
                 .build();
     }
