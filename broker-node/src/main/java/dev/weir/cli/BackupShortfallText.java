@@ -22,7 +22,8 @@ final class BackupShortfallText {
                                         .put(
                                                 "readAtMs",
                                                 held.readAtMs() == 0 ? null : held.readAtMs())
-                                        .put("failure", held.failure()));
+                                        .put("failure", held.failure())
+.put("aheadOf", shortfall.offsetsAheadOf()));
     }
 
     private static JsonBuilder json(BackupShortfall.Entry entry) {
@@ -40,8 +41,8 @@ final class BackupShortfallText {
         if (shortfall.isIncomplete()) {
             throw new CommandFailedException(
                     "the backup is incomplete, and has everything except what the warnings name:"
-                        + " 'weir cluster health' shows the cause; correct it and run 'weir backup"
-                        + " create' again");
+                        + " 'weir cluster health' or 'weir transaction list' shows the cause;"
+                        + " correct it and run 'weir backup create' again");
         }
     }
 }

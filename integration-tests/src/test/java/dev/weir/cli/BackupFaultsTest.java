@@ -159,6 +159,33 @@ class BackupFaultsTest {
     }
 
     @Test
+    void offsetsThatAreAheadOfAnAddedTopicMakeTheBackupIncomplete() {
+        topic("out", Map.of());
+        try (var client = WeirClient.connect(source.address());
+                var other = client.transactions("other");
+                var target = target("target")) {
+            other.run(
+                    transaction -> {
+                        send(transaction);
+                        fill("out", 60, 10);
+                        commit(60);
+                        create(" --topic in").succeeded();
+
+                        for (var result : List.of(create(""), verify(""), restore(target, ""))) {
+                            assertIncomplete(result, "may be ahead of 1 topic(s), such as out");
+                        }
+                    });
+            assertThat(verify(" --output json").out()).contains("\"aheadOf\":[\"out\"]");
+            restore(target, " --exclude out --dry-run").succeeded();
+
+            assertThat(create("").succeeded()).startsWith("backup complete");
+            restore(target, "").succeeded();
+            assertThat(records(target, "out")).hasSize(61);
+            assertThat(committed(target)).isEqualTo(60);
+        }
+    }
+
+    @Test
     void corruptBatchIsSkippedReportedAndCopiedOnceItIsRepaired() {
         var id = topic("out", Map.of());
         fill("out", 1, 10);

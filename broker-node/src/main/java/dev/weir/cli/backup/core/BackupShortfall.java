@@ -9,11 +9,15 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// What some topics of a backup lack. `create`, `verify` and `restore` all report it from here.
+/// The records and group offsets that some topics of a backup lack. `create`, `verify` and
+/// `restore` all report them from here.
 ///
 /// @param missing the failures first
 /// @param heldOffsets null if the group offsets are those of the last run
-public record BackupShortfall(List<Entry> missing, @Nullable HeldOffsets heldOffsets) {
+/// @param offsetsAheadOf the names of the topics that may lack output of input which the groups have
+///   already consumed
+public record BackupShortfall(
+        List<Entry> missing, @Nullable HeldOffsets heldOffsets, List<String> offsetsAheadOf) {
     private static final int MAX_DESCRIBED_RANGES = 20;
 
     /// A missing range of one partition.
@@ -51,18 +55,25 @@ public record BackupShortfall(List<Entry> missing, @Nullable HeldOffsets heldOff
             }
         }
         missing.sort(Comparator.comparing(each -> !each.range.isFailure()));
+        var held = manifest.heldOffsets();
         return new BackupShortfall(
                 List.copyOf(missing),
-                topics.stream().allMatch(TopicBackup::isFormer) ? null : manifest.heldOffsets());
+                topics.stream().allMatch(TopicBackup::isFormer) ? null : held,
+                topics.stream()
+                        .filter(each -> held != null && held.mayBeAheadOf(each))
+                        .map(TopicBackup::name)
+                        .toList());
     }
 
-    /// Returns whether a failure kept records or group offsets out of the backup.
+    /// Returns whether a failure kept records or group offsets out of the backup, or the group
+    /// offsets may be ahead of its records.
     public boolean isIncomplete() {
         return missing.stream().anyMatch(each -> each.range.isFailure())
+                || !offsetsAheadOf.isEmpty()
                 || (heldOffsets != null && heldOffsets.failure() != null);
     }
 
-    /// Returns `incomplete` after a failure, `behind` if open transactions or unselected topics
+    /// Returns `incomplete` if [#isIncomplete], `behind` if open transactions or unselected topics
     /// have left something to a later run, and otherwise `complete`.
     public String status() {
         if (isIncomplete()) {
@@ -83,7 +94,11 @@ public record BackupShortfall(List<Entry> missing, @Nullable HeldOffsets heldOff
                     "%d more ranges are missing: 'weir backup verify --output json' lists them"
                             .formatted(missing.size() - MAX_DESCRIBED_RANGES));
         }
-        if (heldOffsets != null) {
+        if (!offsetsAheadOf.isEmpty()) {
+            lines.add(
+                    "the group offsets may be ahead of %d topic(s), such as %s, whose copy began after the offsets were read and is unfinished: after a restore, a group may skip records whose output is missing"
+                            .formatted(offsetsAheadOf.size(), offsetsAheadOf.getFirst()));
+        } else if (heldOffsets != null) {
             lines.add(
                     "the group offsets are held at %s, so that none is ahead of the records in the backup: after a restore, groups receive the later records again"
                             .formatted(

@@ -9,12 +9,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /// Selects the group offsets that a run stores.
 ///
 /// A group's application may have written to any topic. Offsets are therefore stored only if every
 /// topic of the backup has all records up to an end offset that was read after them. Otherwise the
 /// backup keeps the latest offsets for which that is true, and remembers the new ones as pending.
+///
+/// The kept offsets were checked against the topics of an earlier run. If a topic has been added or
+/// copied again since then and is cut short, they are marked as possibly ahead of it. They are not
+/// reset, because the backup may have their last copy.
 public final class GroupOffsetSelector {
     private GroupOffsetSelector() {}
 
@@ -62,7 +68,9 @@ public final class GroupOffsetSelector {
         // The oldest pending offsets stay until they are covered. If every run replaced them,
         // transactions that outlast the interval between runs would hold the offsets forever.
         var pending = earlier == null ? fresh : earlier.withEndOffsets(endOffsets);
+        var aheadOf = withUncheckedGaps(previous, live);
         if (pending != null && pending.isCoveredBy(live)) {
+            aheadOf = List.of();
             safe.putAll(pending.offsets());
             readAtMs = pending.readAtMs();
             pending = fresh;
@@ -71,11 +79,54 @@ public final class GroupOffsetSelector {
                 topics.stream()
                         .map(each -> hold(each, safe.getOrDefault(each.id(), Map.of()), fresh))
                         .toList();
-        if (fresh != null && held.equals(apply(topics, fresh.offsets()))) {
+        if (held.stream().allMatch(GroupOffsetSelector::hasGroupsOnlyAtStart)) {
+            aheadOf = List.of();
+        }
+        if (fresh != null && aheadOf.isEmpty() && held.equals(apply(topics, fresh.offsets()))) {
             return new Selection(held, null);
         }
         var failure = reading instanceof Reading.Failed(var error) ? error : null;
-        return new Selection(held, new HeldOffsets(readAtMs, failure, pending));
+        return new Selection(held, new HeldOffsets(readAtMs, failure, pending, aheadOf));
+    }
+
+    /// Returns the IDs of the topics that lack records, unless the previous backup shows that those
+    /// records were written after its group offsets were read.
+    private static List<String> withUncheckedGaps(
+            BackupManifest previous, List<TopicBackup> topics) {
+        var held = previous.heldOffsets();
+        var checked =
+                previous.currentTopics().stream()
+                        .filter(each -> held == null || !held.mayBeAheadOf(each))
+                        .collect(Collectors.toMap(TopicBackup::id, each -> each));
+        return topics.stream()
+                .filter(each -> hasUncheckedGap(each, checked.get(each.id())))
+                .map(TopicBackup::id)
+                .sorted()
+                .toList();
+    }
+
+    /// @param checked the version with which the offsets are consistent; null if there is none
+    private static boolean hasUncheckedGap(TopicBackup topic, @Nullable TopicBackup checked) {
+        if (checked == null) {
+            return topic.partitions().stream().anyMatch(each -> !each.missingRanges().isEmpty());
+        }
+        // Any further partitions were created after the offsets were read.
+        return IntStream.range(0, Math.min(checked.partitions().size(), topic.partitions().size()))
+                .anyMatch(
+                        i -> {
+                            var before = checked.partitions().get(i);
+                            return topic.partitions().get(i).firstMissingOffset()
+                                    < Math.min(before.endOffset(), before.firstMissingOffset());
+                        });
+    }
+
+    private static boolean hasGroupsOnlyAtStart(TopicBackup topic) {
+        return topic.groups().values().stream()
+                .flatMap(offsets -> offsets.entrySet().stream())
+                .allMatch(
+                        each ->
+                                each.getValue().offset()
+                                        <= topic.partitions().get(each.getKey()).logStartOffset());
     }
 
     private static List<TopicBackup> apply(

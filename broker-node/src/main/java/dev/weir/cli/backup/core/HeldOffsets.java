@@ -3,11 +3,28 @@ package dev.weir.cli.backup.core;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.List;
+
 /// Records that the group offsets of a backup are older than its last run.
 ///
 /// @param readAtMs the start of the run that read them, in milliseconds since the Unix epoch; 0 if
 ///   all groups are at the start of their partitions
 /// @param failure why the last run could not read the offsets; null if it could
 /// @param pending newer offsets, which a later run uses once it has copied their records
+/// @param aheadOf the IDs of the topics that may lack records which were written before the offsets
+///   were read; null if there are none
 public record HeldOffsets(
-        long readAtMs, @Nullable String failure, @Nullable PendingOffsets pending) {}
+        long readAtMs,
+        @Nullable String failure,
+        @Nullable PendingOffsets pending,
+        @Nullable List<String> aheadOf) {
+
+    public HeldOffsets {
+        aheadOf = aheadOf == null || aheadOf.isEmpty() ? null : List.copyOf(aheadOf);
+    }
+
+    /// Returns whether a group may have skipped input whose output this version lacks.
+    boolean mayBeAheadOf(TopicBackup topic) {
+        return aheadOf != null && !topic.isFormer() && aheadOf.contains(topic.id());
+    }
+}

@@ -7,7 +7,10 @@ import dev.weir.cli.backup.core.GroupOffsetSelector.Reading;
 import dev.weir.cli.copy.CommittedOffset;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,11 +42,21 @@ class GroupOffsetSelectorTest {
     ///
     /// @param outputEnd the end offset that the run has read of `out`, by partition
     private long run(Reading reading, PartitionBackup output, Map<Integer, Long> outputEnd) {
+        return run(reading, List.of(topic("out", output)), outputEnd);
+    }
+
+    private long runWithoutOutput(long offset) {
+        return run(at(offset), List.of(), Map.of());
+    }
+
+    private long run(Reading reading, List<TopicBackup> outputs, Map<Integer, Long> outputEnd) {
         int run = manifest.run() + 1;
+        var topics = new ArrayList<>(outputs);
+        topics.add(topic("in", upTo(inputStartOffset, 1_000)));
         var selection =
                 GroupOffsetSelector.select(
                         manifest,
-                        List.of(topic("in", upTo(inputStartOffset, 1_000)), topic("out", output)),
+                        topics,
                         Set.of(),
                         reading,
                         Map.of("in", Map.of(0, 1_000L), "out", outputEnd),
@@ -97,6 +110,53 @@ class GroupOffsetSelectorTest {
                                 Map.of(0, 300L)))
                 .isEqualTo(100);
         assertThat(BackupShortfall.of(manifest).status()).isEqualTo("incomplete");
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {100, 200})
+    void offsetsAreAheadOfAnAddedTopicUntilItHasTheirOutput(long nextOffset) {
+        runWithoutOutput(100);
+
+        for (long stableOffset : List.of(30L, 30L, 60L)) {
+            assertThat(run(nextOffset, stableOffset)).isEqualTo(100);
+            var shortfall = BackupShortfall.of(manifest);
+            assertThat(shortfall.offsetsAheadOf()).containsExactly("out");
+            assertThat(shortfall.status()).isEqualTo("incomplete");
+        }
+        assertThat(BackupShortfall.of(manifest, manifest.topics().subList(0, 1)).isIncomplete())
+                .isFalse();
+
+        assertThat(run(300, 250)).isEqualTo(nextOffset);
+        assertThat(BackupShortfall.of(manifest).status()).isEqualTo("behind");
+    }
+
+    @Test
+    void offsetsAreAheadOfAnAddedTopicThatIsOffline() {
+        runWithoutOutput(100);
+
+        run(at(100), upTo(0, 0).unavailable("offline"), Map.of());
+
+        assertThat(BackupShortfall.of(manifest).describe())
+                .anyMatch(line -> line.contains("may be ahead of 1 topic(s), such as out"))
+                .noneMatch(line -> line.contains("none is ahead"));
+    }
+
+    @Test
+    void offsetsAreAheadOfASecondCopyThatIsShorterThanTheFirst() {
+        run(100, 100);
+
+        run(100, 90);
+
+        assertThat(BackupShortfall.of(manifest).offsetsAheadOf()).containsExactly("out");
+    }
+
+    @Test
+    void offsetsAtTheStartAreNotAheadOfAnAddedTopic() {
+        runWithoutOutput(0);
+
+        assertThat(run(100, 30)).isZero();
+
+        assertThat(BackupShortfall.of(manifest).status()).isEqualTo("behind");
     }
 
     @Test
