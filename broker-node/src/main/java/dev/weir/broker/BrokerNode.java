@@ -544,7 +544,8 @@ public final class BrokerNode implements AutoCloseable {
                         data.clock()::mayExpire,
                         transactionChannel);
         shutdown.add(Component.GROUPS, groups::close);
-        resourceUsage.register(groups::usage);
+        resourceUsage.register(groupMemory::usage);
+        resourceUsage.register(groupMemory::fullestPartition);
         int maxReplicas = MemoryLimits.of(config).maxReplicas();
         resourceUsage.register(
                 () -> TopicMemory.usage(metadata.image().topics(), config.nodeId(), maxReplicas));

@@ -3,7 +3,9 @@ package dev.weir.broker;
 
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.core.GroupMemoryBudget;
+import dev.weir.broker.group.core.NodeGroupMemory;
 import dev.weir.broker.grpc.GrpcReceiveBudgets;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.ListenerMemoryBudgets;
@@ -34,12 +36,8 @@ import java.util.Map;
 /// the unit is half of a third.
 record MemoryLimits(long heapBytes, long unitBytes) {
 
-    private static final int GROUPS_DIVISOR = 20;
-
-    /// A node must load the groups that it takes over, so their share of the heap has space for
-    /// those of two other nodes.
-    private static final int COORDINATORS_PER_NODE = 3;
-
+    private static final int GROUP_PARTITIONS = GroupCoordinator.OFFSETS_TOPIC.partitionCount();
+    private static final int GROUP_PARTITION_DIVISOR = 160;
     private static final int TRANSACTIONS_DIVISOR = 8;
     private static final int PRODUCER_STATE_DIVISOR = 16;
     private static final int SEGMENTS_DIVISOR = 32;
@@ -61,7 +59,7 @@ record MemoryLimits(long heapBytes, long unitBytes) {
     enum Share {
         /// The node's own memory, such as caches, log segments and connections before their login.
         NODE,
-        /// Including the pending offsets of transactions, and the groups of two failed nodes.
+        /// The groups of the whole cluster, including the pending offsets of transactions.
         GROUPS,
         TRANSACTIONAL_IDS,
         PRODUCER_STATE,
@@ -88,9 +86,10 @@ record MemoryLimits(long heapBytes, long unitBytes) {
                 config.get(BrokerConfigKey.IN_FLIGHT_MEMORY_PERCENT));
     }
 
-    /// Creates the limit for consumer groups.
-    static GroupMemoryBudget forGroups() {
-        return new GroupMemoryBudget(Runtime.getRuntime().maxMemory() / GROUPS_DIVISOR);
+    /// Creates the limits for consumer groups, which let one node coordinate them all.
+    static NodeGroupMemory forGroups() {
+        return new NodeGroupMemory(
+                GROUP_PARTITIONS, Runtime.getRuntime().maxMemory() / GROUP_PARTITION_DIVISOR);
     }
 
     /// Creates the limit for the producer state of all replicas: a sixteenth of the heap.
@@ -139,7 +138,7 @@ record MemoryLimits(long heapBytes, long unitBytes) {
         shares.put(Share.NODE, Math.max(MIN_NODE_BYTES, heapBytes / NODE_DIVISOR));
         shares.put(
                 Share.GROUPS,
-                COORDINATORS_PER_NODE * GroupMemoryBudget.maxUsedBytes(heapBytes / GROUPS_DIVISOR));
+                GROUP_PARTITIONS * GroupMemoryBudget.maxUsedBytes(heapBytes / GROUP_PARTITION_DIVISOR));
         shares.put(Share.TRANSACTIONAL_IDS, heapBytes / TRANSACTIONS_DIVISOR);
         shares.put(Share.PRODUCER_STATE, heapBytes / PRODUCER_STATE_DIVISOR);
         shares.put(Share.REPLICATION, 2 * unitBytes);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.broker.group.core.GroupMemoryBudget;
+import dev.weir.broker.group.core.NodeGroupMemory;
 import dev.weir.broker.lifecycle.GcMonitor;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.MemoryBudget;
@@ -136,9 +136,9 @@ final class NodeGauges {
         metrics.count(NodeMetric.RESPONSE_MEMORY_REJECTIONS, responses::rejections);
     }
 
-    static void registerGroups(NodeMetrics metrics, GroupMemoryBudget memory) {
+    static void registerGroups(NodeMetrics metrics, NodeGroupMemory memory) {
         metrics.gauge(NodeMetric.GROUP_MEMORY_USED, memory::usedBytes);
-        metrics.gauge(NodeMetric.GROUP_MEMORY_LIMIT, memory::limitBytes);
+        metrics.gauge(NodeMetric.GROUP_MEMORY_LIMIT, () -> memory.usage().limitBytes());
     }
 
     static void registerProducerState(NodeMetrics metrics, ProducerStateBudget budget) {

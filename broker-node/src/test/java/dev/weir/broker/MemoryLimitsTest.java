@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.MemoryLimits.Share;
 import dev.weir.broker.admission.ConnectionAdmission;
+import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.MemoryBudget.Admission;
 import dev.weir.broker.limits.ResourceUsageRegistry;
@@ -101,13 +102,14 @@ class MemoryLimitsTest {
     }
 
     @Test
-    void shareOfGroupsHoldsThoseOfThreeFullCoordinators() {
-        long limitBytes = MemoryLimits.forGroups().limitBytes();
+    void shareOfGroupsHoldsAllPartitionsWhenTheyAreFull() {
+        long limitBytes = MemoryLimits.forGroups().forPartition(0).limitBytes();
+        int partitions = GroupCoordinator.OFFSETS_TOPIC.partitionCount();
 
         var shares = MemoryLimits.of(Runtime.getRuntime().maxMemory(), 30).heapShares();
 
         assertThat(shares.get(Share.GROUPS))
-                .isGreaterThanOrEqualTo(3 * (limitBytes + limitBytes / 4));
+                .isGreaterThanOrEqualTo(partitions * (limitBytes + limitBytes / 4));
     }
 
     /// With `-Xmx512m`, the JVM reports a usable heap of at least 455 MiB.

@@ -3,6 +3,9 @@ package dev.weir.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.coordinator.CoordinatorTopic;
+import dev.weir.broker.group.GroupCoordinator;
+
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -19,12 +22,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Collections;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 
 /// Tests that a node with a 256 MB heap limits the number of consumer groups instead of running out
 /// of memory, and can restart with the groups that it accepted.
@@ -33,7 +37,7 @@ class GroupMemoryIT {
 
     private static final String TOPIC = "orders";
     private static final String FIRST_GROUP = "billing";
-    private static final int CONNECTIONS = 32;
+    private static final int PARTITIONS = GroupCoordinator.OFFSETS_TOPIC.partitionCount();
 
     @Test
     void rejectsNewGroupsAtLimitAndRestartsWithAcceptedOnes(@TempDir Path directory)
@@ -53,26 +57,38 @@ class GroupMemoryIT {
             admin.alterConsumerGroupOffsets(FIRST_GROUP, offsets).all().get();
             assertThat(admin.listGroups().all().get()).hasSize(1);
 
-            Callable<Integer> client = () -> createGroupsUntilRejected(cluster.node(1));
+            var clients = new ArrayList<Callable<Integer>>();
+            for (int i = 0; i < PARTITIONS; i++) {
+                int partition = i;
+                clients.add(() -> createGroupsUntilRejected(cluster.node(1), partition));
+            }
             int groups = 1;
-            for (var created : threads.invokeAll(Collections.nCopies(CONNECTIONS, client))) {
+            for (var created : threads.invokeAll(clients)) {
                 groups += created.get();
             }
-            // Two thirds of a twentieth of the heap, of which the JVM reports 227 to 256 MiB.
-            assertThat(groups).isBetween(5_600, 6_600);
+            // Two thirds of 15% of the heap, of which the JVM reports 227 to 256 MiB.
+            assertThat(groups).isBetween(16_800, 19_800);
 
             cluster.node(1).terminate();
             cluster.restart(1);
 
             admin.alterConsumerGroupOffsets(FIRST_GROUP, offsets).all().get();
             assertThat(admin.listGroups().all().get().size()).isEqualTo(groups);
-            assertThat(createGroupsUntilRejected(cluster.node(1))).isZero();
+            assertThat(createGroupsUntilRejected(cluster.node(1), 0)).isZero();
             // Only the client that holds the memory is rejected.
             admin.alterConsumerGroupOffsets("shipping", offsets).all().get();
         }
     }
 
-    private static int createGroupsUntilRejected(ClusterNodeProcess node) throws IOException {
+    /// Returns a new group id that belongs to a partition of the offsets topic.
+    private static String groupIn(int partition) {
+        return Stream.generate(() -> UUID.randomUUID().toString())
+                .filter(group -> CoordinatorTopic.partitionOf(group, PARTITIONS) == partition)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static int createGroupsUntilRejected(ClusterNodeProcess node, int partition) throws IOException {
         var topic =
                 new OffsetCommitRequestTopic()
                         .setName(TOPIC)
@@ -81,7 +97,7 @@ class GroupMemoryIT {
             for (int created = 0; ; created++) {
                 socket.send(
                         new OffsetCommitRequestData()
-                                .setGroupId(UUID.randomUUID().toString())
+                                .setGroupId(groupIn(partition))
                                 .setTopics(List.of(topic)));
                 var result = socket.receive(OffsetCommitResponseData.class).topics().getFirst();
                 var error = Errors.forCode(result.partitions().getFirst().errorCode());

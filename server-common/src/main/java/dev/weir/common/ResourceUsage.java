@@ -2,6 +2,7 @@
 package dev.weir.common;
 
 import java.util.List;
+import java.util.function.Function;
 
 /// A snapshot of who holds one limited resource of a node.
 ///
@@ -31,5 +32,25 @@ public record ResourceUsage(
                 share.limit(),
                 share.largestOwners(MAX_LISTED),
                 share.largestClientIds(MAX_LISTED));
+    }
+
+    /// Returns the total of a resource whose parts have separate limits. An owner's amount includes
+    /// only the parts in which it is among the largest.
+    public static ResourceUsage sum(String resource, long limitBytes, List<ResourceUsage> parts) {
+        return new ResourceUsage(
+                resource,
+                parts.stream().mapToLong(ResourceUsage::usedBytes).sum(),
+                limitBytes,
+                merge(parts, ResourceUsage::owners).largestOwners(MAX_LISTED),
+                merge(parts, ResourceUsage::clientIds).largestClientIds(MAX_LISTED));
+    }
+
+    private static FairShare merge(
+            List<ResourceUsage> parts, Function<ResourceUsage, List<FairShare.Holding>> holdings) {
+        var total = new FairShare(Long.MAX_VALUE);
+        for (var part : parts) {
+            holdings.apply(part).forEach(each -> total.add(each.owner(), each.amount()));
+        }
+        return total;
     }
 }

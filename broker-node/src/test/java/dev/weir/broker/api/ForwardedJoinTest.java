@@ -20,7 +20,7 @@ import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
-import dev.weir.broker.group.core.GroupMemoryBudget;
+import dev.weir.broker.group.core.NodeGroupMemory;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
@@ -173,7 +173,7 @@ class ForwardedJoinTest {
                         source,
                         partitions,
                         new GroupCoordinatorSettings(1, 1, 1, 1),
-                        new GroupMemoryBudget(1 << 20),
+                        new NodeGroupMemory(GroupCoordinator.OFFSETS_TOPIC.partitionCount(), 1 << 20),
                         () -> true,
                         TransactionChannel.NONE);
         var access = new AccessControl((_, action) -> !action.resource().equals(denied));

@@ -12,13 +12,12 @@ import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupError;
 import dev.weir.broker.group.core.GroupEvent;
-import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.group.core.GroupSnapshot;
 import dev.weir.broker.group.core.GroupStateRecord;
+import dev.weir.broker.group.core.NodeGroupMemory;
 import dev.weir.broker.group.wire.GroupStateRecordCodec;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.common.ResourceOwner;
-import dev.weir.common.ResourceUsage;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
@@ -28,6 +27,7 @@ import dev.weir.replica.storage.PartitionRegistry;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
@@ -56,14 +56,16 @@ public final class GroupCoordinator implements AutoCloseable {
     private final CoordinatorRuntime<GroupCoordinatorShard, Input, GroupEffect, GroupStateRecord>
             runtime;
     private final ImageSubscription subscription;
-    private final GroupMemoryBudget memory;
-    private volatile ResourceUsage usage;
+    private final int nodeId;
+    private final MetadataSource metadata;
+    private final NodeGroupMemory memory;
 
     /// Creates the coordinator and subscribes to metadata changes.
     ///
     /// @param nodeId this node's id
     /// @param partitions this node's replicas
-    /// @param memory the memory budget shared by the groups of all partitions
+    /// @param memory has a budget for each partition of [#OFFSETS_TOPIC]; the coordinator samples it
+    ///   every few seconds
     /// @param mayExpire whether this node's wall clock is reliable enough to expire offsets
     /// @param transactions carries the messages to transaction coordinators
     public GroupCoordinator(
@@ -71,18 +73,19 @@ public final class GroupCoordinator implements AutoCloseable {
             MetadataSource metadata,
             PartitionRegistry partitions,
             GroupCoordinatorSettings settings,
-            GroupMemoryBudget memory,
+            NodeGroupMemory memory,
             BooleanSupplier mayExpire,
             TransactionChannel transactions) {
+        this.nodeId = nodeId;
+        this.metadata = metadata;
         this.memory = memory;
-        usage = memory.usage();
         environment = new NodeCoordinatorEnvironment("groups", metadata, partitions, mayExpire);
         var definition =
                 new CoordinatorRuntime.Definition<>(
                         OFFSETS_TOPIC,
                         new GroupStateRecordCodec(),
                         (partition, epoch) ->
-                                new GroupCoordinatorShard(settings, memory, partition, epoch),
+                                new GroupCoordinatorShard(settings, memory.forPartition(partition.partition()), partition, epoch),
                         (GroupEffect effect) ->
                                 transactions.send(((GroupEffect.SendMessage) effect).message()),
                         EXPIRY_CHECK_INTERVAL_MS);
@@ -93,12 +96,10 @@ public final class GroupCoordinator implements AutoCloseable {
 
     private void sampleUsage() {
         environment.schedule(USAGE_INTERVAL_MS, this::sampleUsage);
-        usage = memory.usage();
-    }
-
-    /// Returns the memory of this node's groups and its largest owners, as of the last few seconds.
-    public ResourceUsage usage() {
-        return usage;
+        memory.sample(
+                OFFSETS_TOPIC.partitions(metadata.image()).stream()
+                        .filter(partition -> partition.leader().equals(OptionalInt.of(nodeId)))
+                        .count());
     }
 
     /// Returns the API error for a rejection. Only a listener may call this, because it reads the
@@ -106,9 +107,17 @@ public final class GroupCoordinator implements AutoCloseable {
     ///
     /// @param owner the owner of the rejected request
     ApiError toApiError(GroupError rejection, String group, ResourceOwner owner) {
-        return rejection == GroupError.COORDINATOR_FULL
-                ? GroupApiErrors.outOfMemory(group, memory.describe(owner))
-                : GroupApiErrors.of(rejection, group);
+        if (rejection != GroupError.COORDINATOR_FULL) {
+            return GroupApiErrors.of(rejection, group);
+        }
+        int partition = CoordinatorTopic.partitionOf(group, OFFSETS_TOPIC.partitionCount());
+        return GroupApiErrors.outOfMemory(
+                group,
+                "in partition %d of %s, %s"
+                        .formatted(
+                                partition,
+                                OFFSETS_TOPIC.name(),
+                                memory.forPartition(partition).describe(owner)));
     }
 
     /// Returns a new, unique id for a stream or call.

@@ -74,8 +74,9 @@ public enum NodeMetric {
     GROUP_MEMORY_LIMIT(
             "weir_group_memory_limit_bytes",
             "gauge",
-            "Limit on the heap usage of the consumer groups that this node coordinates. One user"
-                    + " or address may use at most 80% of it."),
+            "Limit on the heap usage of the consumer groups that this node coordinates. It is"
+                    + " divided equally among the partitions of `__consumer_offsets` that the node"
+                    + " leads."),
     TRANSACTION_COMMITS(
             "weir_transaction_commits_total",
             "counter",

@@ -4,6 +4,7 @@ package dev.weir.broker.status;
 import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.broker.group.core.GroupMemoryBudget;
+import dev.weir.broker.group.core.NodeGroupMemory;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.ResourceUsageRegistry;
 import dev.weir.broker.problem.core.HealthCode;
@@ -164,7 +165,7 @@ public final class ResourceOwnerMonitor {
         long probeBytes = Math.max(1, usage.limitBytes() / PROBE_DIVISOR);
         // New groups are refused before their owner has used up its share, except for super users.
         boolean hasGrowthReserve =
-                usage.resource().equals(GroupMemoryBudget.RESOURCE)
+                (usage.resource().equals(GroupMemoryBudget.RESOURCE) || usage.resource().equals(NodeGroupMemory.PARTITION_RESOURCE))
                         && holding.owner().kind() != ResourceOwner.Kind.SYSTEM;
         return hasGrowthReserve
                 ? !share.admitsNewItem(holding.owner(), probeBytes)

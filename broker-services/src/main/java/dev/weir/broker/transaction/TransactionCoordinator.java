@@ -219,21 +219,10 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
     /// few seconds. An owner's amount includes only the shards in which it is among the largest.
     public ResourceUsage usage() {
         var shards = shardUsage;
-        return new ResourceUsage(
+        return ResourceUsage.sum(
                 TransactionShard.RESOURCE,
-                shards.stream().mapToLong(ResourceUsage::usedBytes).sum(),
                 settings.maxShardBytes() * Math.max(1, shards.size()),
-                sum(shards, ResourceUsage::owners).largestOwners(ResourceUsage.MAX_LISTED),
-                sum(shards, ResourceUsage::clientIds).largestClientIds(ResourceUsage.MAX_LISTED));
-    }
-
-    private static FairShare sum(
-            List<ResourceUsage> shards, Function<ResourceUsage, List<FairShare.Holding>> holdings) {
-        var total = new FairShare(Long.MAX_VALUE);
-        for (var shard : shards) {
-            holdings.apply(shard).forEach(each -> total.add(each.owner(), each.amount()));
-        }
-        return total;
+                shards);
     }
 
     private void sendOutbox() {

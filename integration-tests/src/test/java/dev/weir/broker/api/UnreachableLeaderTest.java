@@ -20,7 +20,7 @@ import dev.weir.broker.explain.ExplainService;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
-import dev.weir.broker.group.core.GroupMemoryBudget;
+import dev.weir.broker.group.core.NodeGroupMemory;
 import dev.weir.broker.grpc.CallerInterceptor;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.admin.ExplainGrpcHandler;
@@ -112,7 +112,7 @@ class UnreachableLeaderTest {
                                 source,
                                 new EmptyPartitionRegistry(),
                                 new GroupCoordinatorSettings(1, 1, 1, 1),
-                                new GroupMemoryBudget(1 << 20),
+                                new NodeGroupMemory(GroupCoordinator.OFFSETS_TOPIC.partitionCount(), 1 << 20),
                                 () -> true,
                                 TransactionChannel.NONE)) {
             var server =

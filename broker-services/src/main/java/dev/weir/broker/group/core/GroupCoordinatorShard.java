@@ -75,7 +75,7 @@ public final class GroupCoordinatorShard
 
     /// Creates a shard.
     ///
-    /// @param memory the budget shared by all shards of a node
+    /// @param memory the budget of the partition
     /// @param partition the shard's partition, under which it takes part in transactions
     /// @param leaderEpoch the epoch in which this node leads that partition
     public GroupCoordinatorShard(

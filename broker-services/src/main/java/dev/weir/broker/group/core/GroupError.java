@@ -16,7 +16,7 @@ public enum GroupError {
     INSTANCE_ID_IN_USE,
     /// The group has reached the maximum number of members.
     GROUP_FULL,
-    /// The node's memory for groups is used up.
+    /// The caller has used up its share of the memory for groups.
     COORDINATOR_FULL,
     /// The group to delete has members, or members own the partitions whose offsets were to be
     /// altered.

@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/// Charges one consumer group's estimated heap usage to the node's [GroupMemoryBudget], and decides
-/// whether there is enough memory for an event that would enlarge the group.
+/// Charges one consumer group's estimated heap usage to its partition's [GroupMemoryBudget], and
+/// decides whether there is enough memory for an event that would enlarge the group.
 ///
 /// Not thread-safe: driven by its [Group].
 final class GroupMemoryAccount {

@@ -7,8 +7,8 @@ import dev.weir.common.ResourceUsage;
 
 import org.jspecify.annotations.Nullable;
 
-/// Limits the estimated heap usage of all consumer groups that one node coordinates, and divides it
-/// among their owners with a [FairShare].
+/// Limits the estimated heap usage of the consumer groups in one partition of `__consumer_offsets`,
+/// and divides it among their owners with a [FairShare].
 ///
 /// An owner is refused new groups before it has used up its share, so that its existing groups can
 /// still grow and replace their members. The memory that is released when a transaction commits has

@@ -116,7 +116,7 @@ class GroupOwnersTest {
 
     @ParameterizedTest
     @EnumSource
-    void takeoverOfOtherCoordinatorsBlocksOnlyTheUserThatIsAboveItsShare(Request request) {
+    void takeoverFromALargerNodeBlocksOnlyTheUserThatIsAboveItsShare(Request request) {
         memory = new GroupMemoryBudget(3 * LIMIT_BYTES);
         groups.failOver(memory);
         fill(HEAVY, Request.OFFSET_COMMIT);

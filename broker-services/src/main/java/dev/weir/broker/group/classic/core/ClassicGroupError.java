@@ -16,7 +16,7 @@ public enum ClassicGroupError {
     INCONSISTENT_GROUP_PROTOCOL,
     /// The group has reached its limit on the number or total size of members.
     GROUP_FULL,
-    /// The node's memory for groups is used up.
+    /// The caller has used up its share of the memory for groups.
     COORDINATOR_FULL,
     /// A member's metadata or assignment is too large to be stored in one record.
     TOO_LARGE,

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.core;
+
+import dev.weir.common.ResourceUsage;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// Holds a node's [GroupMemoryBudget] for each partition of `__consumer_offsets`, and reports their
+/// usage.
+///
+/// A node must load every partition that it leads, and clients choose the partition with their
+/// group ids. The limit therefore applies to a partition instead of a node. Whichever nodes have
+/// admitted the groups, one node can then hold all of them.
+///
+/// Only the coordinator thread may use the budgets and call [#sample]. The other methods are
+/// thread-safe.
+public final class NodeGroupMemory {
+
+    /// The name of [#fullestPartition] in a [ResourceUsage].
+    public static final String PARTITION_RESOURCE = "consumer-groups-partition";
+
+    private final List<GroupMemoryBudget> budgets;
+    private final long partitionLimitBytes;
+    private volatile ResourceUsage usage;
+    private volatile ResourceUsage fullestPartition;
+
+    /// @param partitionLimitBytes the limit of each budget; at least 1
+    public NodeGroupMemory(int partitionCount, long partitionLimitBytes) {
+        this.partitionLimitBytes = partitionLimitBytes;
+        budgets =
+                Stream.generate(() -> new GroupMemoryBudget(partitionLimitBytes))
+                        .limit(partitionCount)
+                        .toList();
+        usage = ResourceUsage.sum(GroupMemoryBudget.RESOURCE, partitionLimitBytes, List.of());
+        fullestPartition = ResourceUsage.sum(PARTITION_RESOURCE, partitionLimitBytes, List.of());
+    }
+
+    /// Returns the budget of a partition.
+    public GroupMemoryBudget forPartition(int partition) {
+        return budgets.get(partition);
+    }
+
+    /// Updates [#usage] and [#fullestPartition].
+    ///
+    /// @param ledPartitions the number of partitions that the node leads
+    public void sample(long ledPartitions) {
+        var all = budgets.stream().map(GroupMemoryBudget::usage).toList();
+        var fullest = Collections.max(all, Comparator.comparingLong(ResourceUsage::usedBytes));
+        usage =
+                ResourceUsage.sum(
+                        GroupMemoryBudget.RESOURCE,
+                        partitionLimitBytes * Math.max(1, ledPartitions),
+                        all);
+        fullestPartition =
+                ResourceUsage.sum(PARTITION_RESOURCE, partitionLimitBytes, List.of(fullest));
+    }
+
+    /// Returns the usage of all partitions that the node leads, as of the last [#sample].
+    public ResourceUsage usage() {
+        return usage;
+    }
+
+    /// Returns the usage of the partition that holds the most, as of the last [#sample]. An owner
+    /// can be refused there while the total is low.
+    public ResourceUsage fullestPartition() {
+        return fullestPartition;
+    }
+
+    /// Returns the number of bytes in use, including those for open transactions.
+    public long usedBytes() {
+        return budgets.stream().mapToLong(GroupMemoryBudget::usedBytes).sum();
+    }
+}
