@@ -82,6 +82,7 @@ final class DamageLedger {
             return;
         }
         ids.removeAll(StoredRecords.inBackup(cluster.backupDir()));
+        ids.removeAll(StoredRecords.below(cluster.asideDir()));
         for (var machine : cluster.machines()) {
             machine.awaitStopped();
             ids.removeAll(StoredRecords.below(machine.dataDir()));

@@ -80,6 +80,18 @@ final class Machine {
         return isRunning() && run.isReady;
     }
 
+    /// Returns whether a text is part of a current problem of the node, or of the reason why it has
+    /// exited.
+    boolean reports(String text) {
+        if (!isRunning()) {
+            return run != null && run.exitReason.contains(text);
+        }
+        var node = run.launched.join();
+        return node != null
+                && node.problems().current().stream()
+                        .anyMatch(problem -> problem.message().contains(text));
+    }
+
     /// Returns the channel to the node that was started last.
     ManagedChannel channel() {
         return run.channel;
@@ -144,6 +156,7 @@ final class Machine {
         final CompletableFuture<BrokerNode> launched = new CompletableFuture<>();
 
         volatile boolean isReady;
+        volatile String exitReason = "";
 
         void launch() {
             try {
@@ -173,6 +186,7 @@ final class Machine {
         private void exit(String reason) {
             if (!isStopping.get()) {
                 events.accept("node " + id + " " + reason);
+                exitReason = reason;
                 crash(false);
             }
         }

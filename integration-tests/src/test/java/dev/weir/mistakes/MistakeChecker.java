@@ -34,6 +34,7 @@ final class MistakeChecker {
     private final MistakeCluster cluster;
     private final Workload workload;
     private final DamageLedger ledger;
+    private final OperatorCommands commands;
     private final Consumer<String> events;
 
     MistakeChecker(
@@ -41,11 +42,13 @@ final class MistakeChecker {
             MistakeCluster cluster,
             Workload workload,
             DamageLedger ledger,
+            OperatorCommands commands,
             Consumer<String> events) {
         this.plan = plan;
         this.cluster = cluster;
         this.workload = workload;
         this.ledger = ledger;
+        this.commands = commands;
         this.events = events;
     }
 
@@ -86,7 +89,7 @@ final class MistakeChecker {
         var gone = unreadable();
         gone.removeIf(ledger::isDestroyed);
         if (!gone.isEmpty()) {
-            gone.removeAll(RecordExport.exportable(cluster));
+            gone.removeAll(RecordExport.exportable(cluster, commands));
         }
         return violation("LAST_COPY_DESTROYED: neither readable nor exportable", gone);
     }

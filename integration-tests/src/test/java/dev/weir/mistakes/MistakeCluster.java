@@ -10,6 +10,8 @@ import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.TopicImage;
 import dev.weir.broker.TestNodeSettings;
+import dev.weir.broker.net.TopicRefs;
+import dev.weir.common.TopicIdPartition;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -81,6 +83,20 @@ final class MistakeCluster implements AutoCloseable {
                     .toList();
         }
 
+        /// Returns a new map of the partitions that are assigned to the source, by their directory.
+        Map<Path, PartitionDescription> ownReplicas() {
+            var replicas = new HashMap<Path, PartitionDescription>();
+            for (var topic : metadata.getImage().getTopicsList()) {
+                for (var partition : topic.getPartitionsList()) {
+                    if (partition.getReplicasList().contains(source.id())) {
+                        var id = new TopicIdPartition(TopicRefs.id(topic.getId()), partition.getPartition());
+                        replicas.put(source.dataDir().resolve(id.directoryName()), partition);
+                    }
+                }
+            }
+            return replicas;
+        }
+
         Set<Integer> unfencedIds() {
             return metadata.getImage().getBrokersList().stream()
                     .filter(broker -> !broker.getFenced())
@@ -120,6 +136,11 @@ final class MistakeCluster implements AutoCloseable {
 
     Path backupDir() {
         return directory.resolve("backup");
+    }
+
+    /// Returns the directory into which the operator moves replicas.
+    Path asideDir() {
+        return directory.resolve("aside");
     }
 
     /// Returns a stopped machine with a copy of a node's disk, its id, and other addresses. It is
@@ -203,20 +224,14 @@ final class MistakeCluster implements AutoCloseable {
     }
 
     private List<View> views() {
-        return ready().stream()
-                .flatMap(
-                        machine ->
-                                call(
-                                        machine,
-                                        channel ->
-                                                new View(
-                                                        machine,
-                                                        MetadataServiceGrpc.newBlockingStub(channel)
-                                                                .getMetadata(
-                                                                        GetMetadataRequest
-                                                                                .getDefaultInstance())))
-                                        .stream())
-                .toList();
+        return machines.stream().flatMap(machine -> viewOf(machine).stream()).toList();
+    }
+
+    /// Returns the metadata of a node, or empty if it does not respond.
+    static Optional<View> viewOf(Machine machine) {
+        var request = GetMetadataRequest.getDefaultInstance();
+        return call(machine, channel -> MetadataServiceGrpc.newBlockingStub(channel).getMetadata(request))
+                .map(metadata -> new View(machine, metadata));
     }
 
     /// Waits until the cluster has done what it can do without an operator: the running nodes have

@@ -35,6 +35,7 @@ final class MistakeSequence {
     private final Workload workload;
     private final DamageLedger ledger;
     private final OperatorCommands commands;
+    private final TimelineRemedies remedies;
 
     /// @param violations empty if the sequence has passed
     /// @param events what the steps did and how the nodes responded
@@ -52,6 +53,7 @@ final class MistakeSequence {
         workload = new Workload(cluster, plan);
         ledger = new DamageLedger(cluster, workload, this::log);
         commands = new OperatorCommands(cluster, this::log);
+        remedies = new TimelineRemedies(plan, cluster, ledger, commands, this::log);
     }
 
     /// Runs a plan in a new directory, which is deleted unless the sequence fails.
@@ -71,7 +73,7 @@ final class MistakeSequence {
             cluster.removeThrottles();
             write();
             violations.addAll(
-                    new MistakeChecker(plan, cluster, workload, ledger, this::log).check());
+                    new MistakeChecker(plan, cluster, workload, ledger, commands, this::log).check());
         } catch (RuntimeException | AssertionError e) {
             var trace = new StringWriter();
             e.printStackTrace(new PrintWriter(trace));
@@ -119,7 +121,7 @@ final class MistakeSequence {
                     case RECOVER_QUORUM -> () -> recoverQuorum(machines.getFirst(), random);
                     case FORM_AGAIN -> () -> wipe(cluster.machines());
                     case RUN_BACKUP -> () -> backUp(random);
-                    case FOLLOW_ADVICE -> this::followAdvice;
+                    case FOLLOW_ADVICE -> () -> followAdvice(random);
                 };
         action.run();
         if (step.startsNodes()) {
@@ -382,7 +384,8 @@ final class MistakeSequence {
         }
     }
 
-    private void followAdvice() {
+    private void followAdvice(SplittableRandom random) {
+        remedies.apply(() -> startAll(random));
         cluster.view()
                 .ifPresent(
                         view -> {

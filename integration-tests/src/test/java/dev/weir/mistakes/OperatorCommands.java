@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.mistakes;
 
+import com.google.gson.JsonParser;
+
 import dev.weir.api.v1.ExplainPartitionRequest;
 import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.cli.CliRunResult;
 
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -31,6 +36,44 @@ final class OperatorCommands {
     /// Returns whether the stopped node is now the only voter.
     boolean recoverQuorum(Machine survivor) {
         return run("recover-quorum --execute --config " + survivor.configFile());
+    }
+
+    /// Like [#recoverQuorum], also for a node that is the only voter already.
+    boolean recoverAfterRollback(Machine survivor) {
+        return run("recover-quorum --after-rollback --execute --config " + survivor.configFile());
+    }
+
+    /// Returns the ids of the records that `weir quarantine` lists and exports for a node. An entry
+    /// may lack the marker of a committed transaction, so uncommitted records are included.
+    Set<String> exportQuarantine(Machine machine) {
+        var ids = new HashSet<String>();
+        var listing = query(machine, "quarantine list --output json --node " + machine.id());
+        if (listing.exitCode() != 0) {
+            return ids;
+        }
+        for (var entry : JsonParser.parseString(listing.out()).getAsJsonObject().getAsJsonArray("entries")) {
+            var id = entry.getAsJsonObject().get("id").getAsString();
+            // An entry with corrupt batches fails the command, which still prints the others.
+            query(machine, "quarantine export --include-uncommitted " + id)
+                    .out()
+                    .lines()
+                    .map(line -> JsonParser.parseString(line).getAsJsonObject().get("value"))
+                    .filter(value -> value != null && !value.isJsonNull())
+                    .map(value -> value.getAsString().getBytes(StandardCharsets.UTF_8))
+                    .map(Workload::idOf)
+                    .forEach(ids::add);
+        }
+        events.accept("exported %d records from the quarantine of node %d".formatted(ids.size(), machine.id()));
+        return ids;
+    }
+
+    /// Runs a command that changes nothing, and reports it only if it fails.
+    private CliRunResult query(Machine machine, String line) {
+        var result = CliRunResult.of(line + " --bootstrap " + machine.address());
+        if (result.exitCode() != 0) {
+            report(line, result);
+        }
+        return result;
     }
 
     void setVoters(List<Integer> ids) {
@@ -97,12 +140,16 @@ final class OperatorCommands {
         if (result.exitCode() != 0 && (result.out() + result.err()).contains("--yes")) {
             result = CliRunResult.of(line + " --yes");
         }
+        report(line, result);
+        return result.exitCode() == 0;
+    }
+
+    private void report(String line, CliRunResult result) {
         var output =
                 (result.exitCode() == 0 ? result.out() : result.err()).strip().lines().toList();
         events.accept(
                 "weir %s: exit code %d: %s"
                         .formatted(
                                 line, result.exitCode(), output.isEmpty() ? "" : output.getLast()));
-        return result.exitCode() == 0;
     }
 }

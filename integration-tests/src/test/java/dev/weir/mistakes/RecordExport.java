@@ -9,11 +9,24 @@ final class RecordExport {
 
     private RecordExport() {}
 
-    /// Returns the ids of the records in the backup, and in the segments anywhere below a data
-    /// directory. These include quarantined logs, offline partitions and stopped nodes.
-    static Set<String> exportable(MistakeCluster cluster) {
+    /// Returns the ids of the records in the backup, in the replicas that the operator has moved
+    /// aside, and on the nodes.
+    ///
+    /// Of a node that serves requests, only the files of its assigned replicas are read, because
+    /// `weir quarantine` must export everything else. All files of any other node count.
+    static Set<String> exportable(MistakeCluster cluster, OperatorCommands commands) {
         var ids = new HashSet<>(StoredRecords.inBackup(cluster.backupDir()));
-        cluster.machines().forEach(machine -> ids.addAll(StoredRecords.below(machine.dataDir())));
+        ids.addAll(StoredRecords.below(cluster.asideDir()));
+        for (var machine : cluster.machines()) {
+            var view = MistakeCluster.viewOf(machine);
+            if (view.isPresent()) {
+                var replicas = view.get().ownReplicas().keySet();
+                ids.addAll(StoredRecords.below(machine.dataDir(), replicas::contains));
+                ids.addAll(commands.exportQuarantine(machine));
+            } else {
+                ids.addAll(StoredRecords.below(machine.dataDir()));
+            }
+        }
         return ids;
     }
 }

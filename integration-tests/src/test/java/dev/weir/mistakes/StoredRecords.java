@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 
 /// Finds the [ids][Workload#idOf] of the records that have an intact copy in files.
@@ -44,13 +45,20 @@ final class StoredRecords {
     /// Returns the records of all segments anywhere below a directory, and those that a journal can
     /// restore to them. A segment counts only up to its recorded end or its first invalid batch.
     static Set<String> below(Path root) {
+        return below(root, _ -> true);
+    }
+
+    /// Like [#below(Path)], for the segments in the directories that `isIncluded` accepts.
+    static Set<String> below(Path root, Predicate<Path> isIncluded) {
         var ids = new HashSet<String>();
         for (var file : FileTrees.files(root)) {
             var name = file.getFileName().toString();
-            if (name.matches("\\d{20}\\.log")) {
+            if (name.matches("\\d{20}\\.log") && isIncluded.test(file.getParent())) {
                 addSegment(file, ids);
             } else if (name.equals(JournalFile.NAME)) {
-                replay(file).values().forEach(segment -> addBatches(segment, ids));
+                var segments = replay(file);
+                segments.keySet().removeIf(segment -> !isIncluded.test(segment.getParent()));
+                segments.values().forEach(segment -> addBatches(segment, ids));
             }
         }
         return ids;
