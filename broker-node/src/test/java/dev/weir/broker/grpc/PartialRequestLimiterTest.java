@@ -16,10 +16,6 @@ import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.RecordSet;
 import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.NodeReadiness;
-import dev.weir.broker.metrics.NodeMetrics;
-import dev.weir.broker.net.EventLoops;
-import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.testkit.TcpProxy;
@@ -41,9 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -62,8 +56,7 @@ class PartialRequestLimiterTest {
     private final MemoryBudget calls = new MemoryBudget(1_000_000);
     private final PausedService service = new PausedService();
     private final CompletableFuture<Status> closed = new CompletableFuture<>();
-    private EventLoops loops;
-    private GrpcServer server;
+    private TestGrpcListener listener;
     private ManagedChannel channel;
 
     /// Accepts appends, and reads a stream only when the test says so.
@@ -103,32 +96,8 @@ class PartialRequestLimiterTest {
 
     @BeforeEach
     void start() throws IOException {
-        var state = new NodeReadiness();
-        state.advance(NodeReadiness.Stage.READY);
-        loops = EventLoops.start(1);
-        server =
-                GrpcServer.start(
-                        new GrpcServer.ListenerConfig(
-                                new InetSocketAddress("127.0.0.1", 0),
-                                4 << 20,
-                                1_000,
-                                100,
-                                20_000,
-                                GrpcServer.PeerType.CLIENTS,
-                                AuthenticationService.NONE,
-                                new UUID(1, 1)),
-                        loops,
-                        List.of(
-                                ParsedRequestLimiter.wrap(
-                                        service.bindService(),
-                                        new MemoryBudget(1 << 30),
-                                        new GrpcReceiveBudgets(buffers, windows, messages, calls))),
-                        state,
-                        new NodeMetrics());
-        channel =
-                Grpc.newChannelBuilder(
-                                "127.0.0.1:" + server.port(), InsecureChannelCredentials.create())
-                        .build();
+        listener = TestGrpcListener.start(service, new GrpcReceiveBudgets(buffers, windows, messages, calls));
+        channel = listener.channel();
     }
 
     @AfterEach
@@ -139,8 +108,7 @@ class PartialRequestLimiterTest {
                         () ->
                                 Stream.of(buffers, windows, messages, calls)
                                         .allMatch(budget -> budget.usedBytes() == 0));
-        server.close();
-        loops.close();
+        listener.close();
     }
 
     @Test
@@ -227,7 +195,7 @@ class PartialRequestLimiterTest {
     @Tag("long")
     @Test
     void resetsAStalledMessageForWhoseMemoryAnotherOwnerWaits() throws IOException {
-        try (var link = TcpProxy.to(server.port())) {
+        try (var link = TcpProxy.to(listener.server().port())) {
             channel.shutdownNow();
             channel =
                     Grpc.newChannelBuilder(link.address(), InsecureChannelCredentials.create())

@@ -13,18 +13,12 @@ import dev.weir.api.v1.ProduceRequest;
 import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.broker.limits.MemoryBudget;
-import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.RequestScheduler;
-import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.net.ApiErrorMapper;
-import dev.weir.broker.net.EventLoops;
-import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.common.ResourceOwner;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -39,9 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledFuture;
@@ -58,13 +50,12 @@ class RequestSchedulingInterceptorTest {
 
     private final MemoryBudget buffers = new MemoryBudget(5_000_000);
     private final RecordingService service = new RecordingService();
-    private final EventLoops loops = EventLoops.start(1);
 
     /// No time slice starts until this is completed.
     private final CompletableFuture<Void> resumed = new CompletableFuture<>();
 
     private final CompletableFuture<Metadata> trailers = new CompletableFuture<>();
-    private GrpcServer server;
+    private TestGrpcListener listener;
     private ManagedChannel channel;
 
     /// Records the events of a stream, and asks for another message after each one.
@@ -114,50 +105,25 @@ class RequestSchedulingInterceptorTest {
 
         @Override
         public void execute(Runnable task) {
-            loops.workers().execute(task);
+            listener.loops().workers().execute(task);
         }
 
         @Override
         public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-            return loops.workers().schedule(() -> resumed.thenRunAsync(task, this), delay, unit);
+            return listener.loops().workers().schedule(() -> resumed.thenRunAsync(task, this), delay, unit);
         }
     }
 
     @BeforeEach
     void start() throws IOException {
-        var state = new NodeReadiness();
-        state.advance(NodeReadiness.Stage.READY);
         var ample = new MemoryBudget(1 << 30);
-        server =
-                GrpcServer.start(
-                        new GrpcServer.ListenerConfig(
-                                new InetSocketAddress("127.0.0.1", 0),
-                                4 << 20,
-                                1_000,
-                                100,
-                                20_000,
-                                GrpcServer.PeerType.CLIENTS,
-                                AuthenticationService.NONE,
-                                new UUID(1, 1)),
-                        loops,
-                        List.of(
-                                ParsedRequestLimiter.wrap(
-                                        service.bindService(),
-                                        ample,
-                                        new GrpcReceiveBudgets(buffers, ample, ample, ample))),
-                        state,
-                        new NodeMetrics());
-        channel =
-                Grpc.newChannelBuilder(
-                                "127.0.0.1:" + server.port(), InsecureChannelCredentials.create())
-                        .build();
+        listener = TestGrpcListener.start(service, new GrpcReceiveBudgets(buffers, ample, ample, ample));
+        channel = listener.channel();
     }
 
     @AfterEach
     void stop() {
-        channel.shutdownNow();
-        server.close();
-        loops.close();
+        listener.close();
     }
 
     @Test
@@ -257,7 +223,7 @@ class RequestSchedulingInterceptorTest {
                         Thread.onSpinWait();
                     }
                 };
-        loops.workers()
+        listener.loops().workers()
                 .submit(() -> RequestScheduler.runTimed(() -> OWNER, work))
                 .syncUninterruptibly();
         return call;
