@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 public record UncleanElectionPreview(
         String topic, int partition, OptionalInt currentLeader, List<Replica> replicas) {
 
-    /// What is known about one replica.
+    /// The state of one replica, as far as it is known.
     public sealed interface Replica {
         int nodeId();
     }
