@@ -24,8 +24,8 @@ import java.util.stream.LongStream;
 @Tag("chaos")
 @Isolated
 class OperatorMistakesTest {
-    /// Seeds that have found faults.
-    private static final String FIXED_SEEDS = "14,25,44,49,55,60,62,68,76,167,298,374";
+    /// Seeds that have found faults, or that use each of the [TimelineRemedies].
+    private static final String FIXED_SEEDS = "14,25,44,49,55,60,62,67,68,76,167,244,298,374";
 
     @Test
     @Timeout(value = 12, unit = TimeUnit.HOURS)
