@@ -138,7 +138,8 @@ record MemoryLimits(long heapBytes, long unitBytes) {
         shares.put(Share.NODE, Math.max(MIN_NODE_BYTES, heapBytes / NODE_DIVISOR));
         shares.put(
                 Share.GROUPS,
-                GROUP_PARTITIONS * GroupMemoryBudget.maxUsedBytes(heapBytes / GROUP_PARTITION_DIVISOR));
+                GROUP_PARTITIONS
+                        * GroupMemoryBudget.maxUsedBytes(heapBytes / GROUP_PARTITION_DIVISOR));
         shares.put(Share.TRANSACTIONAL_IDS, heapBytes / TRANSACTIONS_DIVISOR);
         shares.put(Share.PRODUCER_STATE, heapBytes / PRODUCER_STATE_DIVISOR);
         shares.put(Share.REPLICATION, 2 * unitBytes);

@@ -23,7 +23,7 @@ final class BackupShortfallText {
                                                 "readAtMs",
                                                 held.readAtMs() == 0 ? null : held.readAtMs())
                                         .put("failure", held.failure())
-.put("aheadOf", shortfall.offsetsAheadOf()));
+                                        .put("aheadOf", shortfall.offsetsAheadOf()));
     }
 
     private static JsonBuilder json(BackupShortfall.Entry entry) {
@@ -41,8 +41,8 @@ final class BackupShortfallText {
         if (shortfall.isIncomplete()) {
             throw new CommandFailedException(
                     "the backup is incomplete, and has everything except what the warnings name:"
-                        + " 'weir cluster health' or 'weir transaction list' shows the cause;"
-                        + " correct it and run 'weir backup create' again");
+                            + " 'weir cluster health' or 'weir transaction list' shows the cause;"
+                            + " correct it and run 'weir backup create' again");
         }
     }
 }

@@ -88,7 +88,8 @@ class GroupMemoryIT {
                 .orElseThrow();
     }
 
-    private static int createGroupsUntilRejected(ClusterNodeProcess node, int partition) throws IOException {
+    private static int createGroupsUntilRejected(ClusterNodeProcess node, int partition)
+            throws IOException {
         var topic =
                 new OffsetCommitRequestTopic()
                         .setName(TOPIC)

@@ -89,7 +89,9 @@ final class MistakeCluster implements AutoCloseable {
             for (var topic : metadata.getImage().getTopicsList()) {
                 for (var partition : topic.getPartitionsList()) {
                     if (partition.getReplicasList().contains(source.id())) {
-                        var id = new TopicIdPartition(TopicRefs.id(topic.getId()), partition.getPartition());
+                        var id =
+                                new TopicIdPartition(
+                                        TopicRefs.id(topic.getId()), partition.getPartition());
                         replicas.put(source.dataDir().resolve(id.directoryName()), partition);
                     }
                 }
@@ -230,7 +232,10 @@ final class MistakeCluster implements AutoCloseable {
     /// Returns the metadata of a node, or empty if it does not respond.
     static Optional<View> viewOf(Machine machine) {
         var request = GetMetadataRequest.getDefaultInstance();
-        return call(machine, channel -> MetadataServiceGrpc.newBlockingStub(channel).getMetadata(request))
+        return call(
+                        machine,
+                        channel ->
+                                MetadataServiceGrpc.newBlockingStub(channel).getMetadata(request))
                 .map(metadata -> new View(machine, metadata));
     }
 

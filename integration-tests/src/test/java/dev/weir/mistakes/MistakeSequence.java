@@ -73,7 +73,8 @@ final class MistakeSequence {
             cluster.removeThrottles();
             write();
             violations.addAll(
-                    new MistakeChecker(plan, cluster, workload, ledger, commands, this::log).check());
+                    new MistakeChecker(plan, cluster, workload, ledger, commands, this::log)
+                            .check());
         } catch (RuntimeException | AssertionError e) {
             var trace = new StringWriter();
             e.printStackTrace(new PrintWriter(trace));

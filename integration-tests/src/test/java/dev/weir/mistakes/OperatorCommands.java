@@ -51,7 +51,8 @@ final class OperatorCommands {
         if (listing.exitCode() != 0) {
             return ids;
         }
-        for (var entry : JsonParser.parseString(listing.out()).getAsJsonObject().getAsJsonArray("entries")) {
+        for (var entry :
+                JsonParser.parseString(listing.out()).getAsJsonObject().getAsJsonArray("entries")) {
             var id = entry.getAsJsonObject().get("id").getAsString();
             // An entry with corrupt batches fails the command, which still prints the others.
             query(machine, "quarantine export --include-uncommitted " + id)
@@ -63,7 +64,9 @@ final class OperatorCommands {
                     .map(Workload::idOf)
                     .forEach(ids::add);
         }
-        events.accept("exported %d records from the quarantine of node %d".formatted(ids.size(), machine.id()));
+        events.accept(
+                "exported %d records from the quarantine of node %d"
+                        .formatted(ids.size(), machine.id()));
         return ids;
     }
 

@@ -173,7 +173,8 @@ class ForwardedJoinTest {
                         source,
                         partitions,
                         new GroupCoordinatorSettings(1, 1, 1, 1),
-                        new NodeGroupMemory(GroupCoordinator.OFFSETS_TOPIC.partitionCount(), 1 << 20),
+                        new NodeGroupMemory(
+                                GroupCoordinator.OFFSETS_TOPIC.partitionCount(), 1 << 20),
                         () -> true,
                         TransactionChannel.NONE);
         var access = new AccessControl((_, action) -> !action.resource().equals(denied));

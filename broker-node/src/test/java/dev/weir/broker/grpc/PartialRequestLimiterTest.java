@@ -96,7 +96,9 @@ class PartialRequestLimiterTest {
 
     @BeforeEach
     void start() throws IOException {
-        listener = TestGrpcListener.start(service, new GrpcReceiveBudgets(buffers, windows, messages, calls));
+        listener =
+                TestGrpcListener.start(
+                        service, new GrpcReceiveBudgets(buffers, windows, messages, calls));
         channel = listener.channel();
     }
 

@@ -110,14 +110,18 @@ class RequestSchedulingInterceptorTest {
 
         @Override
         public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-            return listener.loops().workers().schedule(() -> resumed.thenRunAsync(task, this), delay, unit);
+            return listener.loops()
+                    .workers()
+                    .schedule(() -> resumed.thenRunAsync(task, this), delay, unit);
         }
     }
 
     @BeforeEach
     void start() throws IOException {
         var ample = new MemoryBudget(1 << 30);
-        listener = TestGrpcListener.start(service, new GrpcReceiveBudgets(buffers, ample, ample, ample));
+        listener =
+                TestGrpcListener.start(
+                        service, new GrpcReceiveBudgets(buffers, ample, ample, ample));
         channel = listener.channel();
     }
 
@@ -223,7 +227,8 @@ class RequestSchedulingInterceptorTest {
                         Thread.onSpinWait();
                     }
                 };
-        listener.loops().workers()
+        listener.loops()
+                .workers()
                 .submit(() -> RequestScheduler.runTimed(() -> OWNER, work))
                 .syncUninterruptibly();
         return call;

@@ -64,8 +64,8 @@ public final class GroupCoordinator implements AutoCloseable {
     ///
     /// @param nodeId this node's id
     /// @param partitions this node's replicas
-    /// @param memory has a budget for each partition of [#OFFSETS_TOPIC]; the coordinator samples it
-    ///   every few seconds
+    /// @param memory has a budget for each partition of [#OFFSETS_TOPIC]; the coordinator samples
+    ///   it every few seconds
     /// @param mayExpire whether this node's wall clock is reliable enough to expire offsets
     /// @param transactions carries the messages to transaction coordinators
     public GroupCoordinator(
@@ -85,7 +85,11 @@ public final class GroupCoordinator implements AutoCloseable {
                         OFFSETS_TOPIC,
                         new GroupStateRecordCodec(),
                         (partition, epoch) ->
-                                new GroupCoordinatorShard(settings, memory.forPartition(partition.partition()), partition, epoch),
+                                new GroupCoordinatorShard(
+                                        settings,
+                                        memory.forPartition(partition.partition()),
+                                        partition,
+                                        epoch),
                         (GroupEffect effect) ->
                                 transactions.send(((GroupEffect.SendMessage) effect).message()),
                         EXPIRY_CHECK_INTERVAL_MS);

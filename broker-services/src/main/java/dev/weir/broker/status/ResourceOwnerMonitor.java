@@ -165,7 +165,8 @@ public final class ResourceOwnerMonitor {
         long probeBytes = Math.max(1, usage.limitBytes() / PROBE_DIVISOR);
         // New groups are refused before their owner has used up its share, except for super users.
         boolean hasGrowthReserve =
-                (usage.resource().equals(GroupMemoryBudget.RESOURCE) || usage.resource().equals(NodeGroupMemory.PARTITION_RESOURCE))
+                (usage.resource().equals(GroupMemoryBudget.RESOURCE)
+                                || usage.resource().equals(NodeGroupMemory.PARTITION_RESOURCE))
                         && holding.owner().kind() != ResourceOwner.Kind.SYSTEM;
         return hasGrowthReserve
                 ? !share.admitsNewItem(holding.owner(), probeBytes)

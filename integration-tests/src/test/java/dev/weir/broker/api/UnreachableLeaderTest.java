@@ -112,7 +112,8 @@ class UnreachableLeaderTest {
                                 source,
                                 new EmptyPartitionRegistry(),
                                 new GroupCoordinatorSettings(1, 1, 1, 1),
-                                new NodeGroupMemory(GroupCoordinator.OFFSETS_TOPIC.partitionCount(), 1 << 20),
+                                new NodeGroupMemory(
+                                        GroupCoordinator.OFFSETS_TOPIC.partitionCount(), 1 << 20),
                                 () -> true,
                                 TransactionChannel.NONE)) {
             var server =

@@ -14,8 +14,8 @@ import java.util.List;
 ///
 /// @param missing the failures first
 /// @param heldOffsets null if the group offsets are those of the last run
-/// @param offsetsAheadOf the names of the topics that may lack output of input which the groups have
-///   already consumed
+/// @param offsetsAheadOf the names of the topics that may lack output of input which the groups
+///   have already consumed
 public record BackupShortfall(
         List<Entry> missing, @Nullable HeldOffsets heldOffsets, List<String> offsetsAheadOf) {
     private static final int MAX_DESCRIBED_RANGES = 20;

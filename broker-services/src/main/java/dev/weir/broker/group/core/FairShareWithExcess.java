@@ -11,9 +11,9 @@ import java.util.Map;
 ///
 /// A coordinator loads all groups of its partition, even if a node with a larger heap or an earlier
 /// version has admitted them. One owner can then hold more than the whole limit, which would leave
-/// nothing for anybody. The amount beyond an owner's share is its *excess*. It counts against that owner only,
-/// and is the first to be released. [ResourceOwner#SYSTEM] may use the whole limit, so its excess
-/// is the amount beyond the share of a user.
+/// nothing for anybody. The amount beyond an owner's share is its *excess*. It counts against that
+/// owner only, and is the first to be released. [ResourceOwner#SYSTEM] may use the whole limit, so
+/// its excess is the amount beyond the share of a user.
 ///
 /// Amounts are in bytes. Not thread-safe.
 final class FairShareWithExcess {
