@@ -416,7 +416,7 @@ final class SimNodeStorage implements PartitionRegistry {
     }
 
     private void openPartition(ReplicaAssignmentChange.Assigned next) {
-        var mode = next.recoveryMode(isUnproven && !isFollowing);
+        var mode = next.recoveryMode(node.id(), isUnproven && !isFollowing);
         PartitionLog log;
         try {
             log = openOrQuarantine(next, mode);

@@ -280,6 +280,8 @@ public final class LogRecovery {
                         epochs,
                         storedEpochs,
                         fullScan || base >= request.fullScanFromOffset(),
+                        request.mode() == RecoveryMode.TRUNCATE_AMBIGUOUS_GAP
+                                || request.mode() == RecoveryMode.REJECT_TORN_TAIL,
                         request.indexIntervalBytes()));
     }
 

@@ -13,8 +13,13 @@ public enum RecoveryMode {
     /// one are kept. They may exist only in the page cache, so they are copied to a new file.
     KEEP_VALID_PREFIX,
 
-    /// Like [#KEEP_ALL], but throws [TornTailException] instead of discarding invalid data above
-    /// the recovery point. That point is only written periodically, so such data may be a corrupt
-    /// record that was flushed and acknowledged.
+    /// Like [#KEEP_ALL], but also discards a last batch whose base offset may be corrupt; see
+    /// [SegmentRecoveryPolicy#isAmbiguousGap]. For a log whose committed records another replica
+    /// has.
+    TRUNCATE_AMBIGUOUS_GAP,
+
+    /// Like [#TRUNCATE_AMBIGUOUS_GAP], but throws [TornTailException] instead of discarding invalid
+    /// data above the recovery point. That point is only written periodically, so such data may be
+    /// a corrupt record that was flushed and acknowledged.
     REJECT_TORN_TAIL
 }

@@ -64,6 +64,7 @@ final class SegmentRecoveryScanner {
     /// @param epochs the leader epoch history of the preceding segments
     /// @param storedEpochs the history in the `leader-epochs` file; empty if that file is lost
     /// @param fullScan whether to read the whole segment
+    /// @param rejectsAmbiguousGap whether a last batch with an unconfirmed base offset is invalid
     /// @param indexIntervalBytes the number of bytes between the entries of a rebuilt index
     record Request(
             Path log,
@@ -74,6 +75,7 @@ final class SegmentRecoveryScanner {
             LeaderEpochHistory epochs,
             LeaderEpochHistory storedEpochs,
             boolean fullScan,
+            boolean rejectsAmbiguousGap,
             int indexIntervalBytes) {
 
         Request withRecoveryPoint(long offset) {
@@ -86,6 +88,7 @@ final class SegmentRecoveryScanner {
                     epochs,
                     storedEpochs,
                     fullScan,
+                    rejectsAmbiguousGap,
                     indexIntervalBytes);
         }
     }
@@ -344,6 +347,7 @@ final class SegmentRecoveryScanner {
             return result(ContentState.NOT_AS_WRITTEN, candidate.toString());
         }
         if (end == null
+                && request.rejectsAmbiguousGap()
                 && headerRepair.isLastOffsetUncertain(position, candidate, expectedOffset)) {
             return result(ContentState.TORN, "nothing confirms the base offset of " + candidate);
         }

@@ -37,6 +37,7 @@ public final class SegmentRepair {
                                 epochs,
                                 epochs,
                                 true,
+                                false,
                                 indexIntervalBytes));
         BatchHeaderRepair.writeBack(disk, files.log(base), scan.repairedHeaders());
         return !scan.repairedHeaders().isEmpty();

@@ -92,10 +92,10 @@ class SegmentRecoveryScannerTest {
     void lastBatchWhoseOffsetMayHaveAWrongBitIsKeptOnlyInASealedSegment() {
         log.writeEpochs();
         log.writeSealed(0, batches(0, 1, 6));
-        assertThat(recover(0).logEndOffset()).isEqualTo(7);
+        assertThat(log.recover(0, RecoveryMode.TRUNCATE_AMBIGUOUS_GAP).logEndOffset()).isEqualTo(7);
 
         log.writeActive(7, batches(7, 24));
-        assertThat(recover(7).logEndOffset()).isEqualTo(8);
+        assertThat(log.recover(7, RecoveryMode.TRUNCATE_AMBIGUOUS_GAP).logEndOffset()).isEqualTo(8);
     }
 
     @ParameterizedTest
@@ -184,7 +184,7 @@ class SegmentRecoveryScannerTest {
     void gapOfOneBitIsNotMistakenForACorruptOffset() {
         // Offsets 3 and 13 each differ from the expected offset in one bit.
         log.writeActive(0, batches(0, 3, 4));
-        log.writeSealed(5, batches(13));
+        log.writeActive(5, batches(13));
 
         var result = recover(0);
 

@@ -76,10 +76,8 @@ final class FollowerState implements EpochState {
     private int failures;
     private long openTimeoutMs = OPEN_TIMEOUT_MS;
 
-    /// The offset of the last rejected truncation.
-    private long rejectedOffset;
-
-    /// The number of consecutive truncations that were rejected.
+    /// The number of consecutive truncations that were rejected because they would have removed
+    /// committed records.
     private int rejectedTruncations;
 
     /// Starts following the current leader and opens a session immediately.
@@ -158,17 +156,20 @@ final class FollowerState implements EpochState {
         failures++;
     }
 
-    /// Rejects a truncation that may remove committed records. The replica keeps its log,
+    /// Rejects a truncation that would remove committed records. The replica keeps its log,
     /// acknowledges nothing and keeps reporting the leader to the controller until the leader
     /// changes.
     ///
-    /// @param truncationOffset the offset from which the leader lacks records
+    /// @param truncationOffset the offset from which the leader lacks committed records
     private void rejectTruncation(long truncationOffset) {
         session = null;
         var backoffMs = MIN_AHEAD_BACKOFF_MS << Math.min(rejectedTruncations, 10);
         nextActionMs = context.nowMs() + Math.min(backoffMs, MAX_AHEAD_BACKOFF_MS);
         rejectedTruncations++;
-        rejectedOffset = truncationOffset;
+        reportIncompleteLeader(truncationOffset);
+    }
+
+    private void reportIncompleteLeader(long truncationOffset) {
         context.emit(
                 new ReplicaEffect.ReportIncompleteLeader(
                         leaderId, leaderEpoch, truncationOffset, context.highWatermark().offset()));
@@ -177,7 +178,7 @@ final class FollowerState implements EpochState {
     /// Returns whether this replica has stopped replicating because it has committed records that
     /// its leader lacks.
     boolean isAheadOfLeader() {
-        return rejectedTruncations > 0 && rejectedOffset < context.highWatermark().offset();
+        return rejectedTruncations > 0;
     }
 
     @Override
@@ -254,8 +255,16 @@ final class FollowerState implements EpochState {
             fail();
             return;
         }
-        if (!context.mayTruncateTo(truncationOffset) || shouldReplaceLeader(diverged)) {
+        if (!context.mayTruncateTo(truncationOffset)) {
             rejectTruncation(truncationOffset);
+            return;
+        }
+        if (shouldReplaceLeader(diverged)) {
+            // A fenced node cannot lead yet, and asks again after the backoff.
+            if (context.committed().isEligible(context.nodeId())) {
+                reportIncompleteLeader(truncationOffset);
+            }
+            fail();
             return;
         }
         session = null;

@@ -134,6 +134,7 @@ final class LeaderState implements EpochState {
 
     @Override
     public void onTick() {
+        context.comparisonWindow().onTick(context.nowMs());
         sessions.onTick();
         maybeChangeIsr();
         proposals.onTick();
@@ -145,7 +146,8 @@ final class LeaderState implements EpochState {
         return proposals.isPending()
                 || fsyncConfirmation.isRequired()
                 || sessions.wantsTicks()
-                || rejectedFollowers.wantsTicks();
+                || rejectedFollowers.wantsTicks()
+                || context.comparisonWindow().isOpen();
     }
 
     @Override
@@ -277,7 +279,11 @@ final class LeaderState implements EpochState {
         var end = follower.end(context.durability());
         var reachesHighWatermark = end >= context.highWatermark().offset();
         var reachesEpochStart = end >= epochStartOffset;
+        var mustAwaitElr =
+                context.comparisonWindow().isOpen()
+                        && !context.committed().elr().contains(follower.nodeId());
         return follower.isPushing()
+                && !mustAwaitElr
                 && follower.lane() == ReplicationLane.IN_SYNC
                 && reachesHighWatermark
                 && reachesEpochStart

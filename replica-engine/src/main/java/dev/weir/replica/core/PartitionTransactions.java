@@ -84,7 +84,9 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     }
 
     void onMessage(TransactionMessage.ToParticipant message) {
-        if (context.nowMs() < backoffEndMs) {
+        // A marker could not be committed now, and would keep an ELR member with a longer log from
+        // taking over. The messages are repeated.
+        if (context.nowMs() < backoffEndMs || context.committed().isLeaderAloneWithElr()) {
             return;
         }
         participant.onMessage(message, context.nowMs());

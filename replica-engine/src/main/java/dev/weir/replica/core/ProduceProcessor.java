@@ -13,11 +13,6 @@ final class ProduceProcessor {
     /// The largest backward step of the clock that counts as reordering between request threads.
     private static final long MAX_REORDERING_MS = 1_000;
 
-    /// How long a leader that is elected from the ELR rejects even `acks=0` and `acks=1`, unless a
-    /// follower joins its ISR. Once it has appended a record, an ELR member with a longer log can
-    /// no longer replace it.
-    static final long ELR_COMPARISON_TIMEOUT_MS = 2_000;
-
     private final ReplicaContext context;
     private final PendingProducerSequences unappended;
     private final ProduceValidator validator;
@@ -30,7 +25,6 @@ final class ProduceProcessor {
     private final PendingProduces awaitingAppend;
 
     private long lastAppendTimeMs;
-    private long comparisonDeadlineMs = Long.MIN_VALUE;
 
     ProduceProcessor(ReplicaContext context) {
         this.context = context;
@@ -52,14 +46,6 @@ final class ProduceProcessor {
         return !awaitingCommit.isEmpty();
     }
 
-    /// Starts a leader epoch of this replica.
-    void onElected() {
-        comparisonDeadlineMs =
-                context.committed().isLeaderAloneWithElr()
-                        ? context.nowMs() + ELR_COMPARISON_TIMEOUT_MS
-                        : Long.MIN_VALUE;
-    }
-
     /// Appends, deduplicates or rejects a batch. The caller has checked that this replica is the
     /// leader.
     void onProduce(ReplicaEvent.Produce produce) {
@@ -76,9 +62,7 @@ final class ProduceProcessor {
         }
         var committed = context.committed();
         var minIsr = committed.minIsr(context.config());
-        if (context.nowMs() < comparisonDeadlineMs
-                && committed.isLeaderAloneWithElr()
-                && minIsr > 1) {
+        if (context.comparisonWindow().isOpen() && minIsr > 1) {
             respond(produce.ticket(), new ProduceOutcome.NotEnoughReplicas(1, minIsr));
             return;
         }

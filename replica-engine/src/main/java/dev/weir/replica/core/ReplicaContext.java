@@ -16,6 +16,7 @@ final class ReplicaContext {
     private final LogEndOffsets ends;
     private final HighWatermark highWatermark;
     private final CommittedPartitionState committed = new CommittedPartitionState();
+    private final LogComparisonWindow comparisonWindow = new LogComparisonWindow(committed);
 
     private PartitionConfig config = PartitionConfig.DEFAULT;
     private long lastSessionNumber;
@@ -139,6 +140,10 @@ final class ReplicaContext {
 
     CommittedPartitionState committed() {
         return committed;
+    }
+
+    LogComparisonWindow comparisonWindow() {
+        return comparisonWindow;
     }
 
     PartitionConfig config() {

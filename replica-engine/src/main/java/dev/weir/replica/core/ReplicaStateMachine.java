@@ -306,7 +306,7 @@ public final class ReplicaStateMachine {
                     latestEpoch <= role.leaderEpoch(),
                     "the log has a later leader epoch than this new leader",
                     latestEpoch);
-            produceProcessor.onElected();
+            context.comparisonWindow().onElected(context.nowMs());
             var leader = new LeaderState(context);
             leader.onImage(context.config(), false);
             return leader;

@@ -92,7 +92,7 @@ final class QuarantineManager {
                     "a log from before the salvage");
         }
         boolean isMarked = directory.isUnverified(next.id());
-        var mode = next.recoveryMode(isUnverified || isMarked);
+        var mode = next.recoveryMode(context.identity().nodeId(), isUnverified || isMarked);
         var nowMs = context.clocks().wallMs().getAsLong();
         var log = PartitionLog.open(directory, next.id(), next.logConfig(), mode, nowMs);
         for (var finding : log.recoveryReport().findings()) {

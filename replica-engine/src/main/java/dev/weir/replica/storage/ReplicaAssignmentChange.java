@@ -4,10 +4,12 @@ package dev.weir.replica.storage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
 import dev.weir.log.recovery.RecoveryMode;
+import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.PartitionAssignment;
 import dev.weir.replica.core.PartitionConfig;
 
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// A metadata change that affects one partition replica on this node: it is either assigned (or
 /// updated) or removed.
@@ -45,11 +47,20 @@ public sealed interface ReplicaAssignmentChange {
         /// Returns the mode in which the log is opened.
         ///
         /// @param isUnverified whether the directory had an I/O error or lost its journal
-        public RecoveryMode recoveryMode(boolean isUnverified) {
+        public RecoveryMode recoveryMode(int nodeId, boolean isUnverified) {
             if (isUnverified) {
                 return RecoveryMode.KEEP_VALID_PREFIX;
             }
-            return mustReportTornTail ? RecoveryMode.REJECT_TORN_TAIL : RecoveryMode.KEEP_ALL;
+            if (mustReportTornTail) {
+                return RecoveryMode.REJECT_TORN_TAIL;
+            }
+            // Without fsync, an in-sync replica may not have recorded a real gap yet.
+            boolean hasOtherMember =
+                    Stream.concat(assignment.isr().stream(), assignment.elr().stream())
+                            .anyMatch(node -> node != nodeId);
+            return hasOtherMember && config.durability() == Durability.FSYNC
+                    ? RecoveryMode.TRUNCATE_AMBIGUOUS_GAP
+                    : RecoveryMode.KEEP_ALL;
         }
     }
 

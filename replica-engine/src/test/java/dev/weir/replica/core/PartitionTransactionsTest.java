@@ -37,6 +37,22 @@ class PartitionTransactionsTest {
         assertThat(replica.take(ReplicaEffect.AppendMarker.class)).isEqualTo(rejected);
     }
 
+    @Test
+    void leaderThatIsAloneWithAnElrWritesNoMarker() {
+        replica.log.openTransactions = List.of(new OpenTransaction(PID, (short) 3, 0));
+        var replicas = List.of(ReplicaHarness.NODE, ReplicaHarness.OTHER);
+        var alone =
+                ReplicaHarness.assignment(
+                        ReplicaHarness.NODE, 1, 1, replicas, List.of(ReplicaHarness.NODE));
+        replica.image(
+                AssignmentBuilder.from(alone).elr(List.of(ReplicaHarness.OTHER)).build(),
+                PartitionConfig.DEFAULT);
+
+        respondWithCommit();
+
+        assertThat(replica.take(ReplicaEffect.AppendMarker.class)).isEmpty();
+    }
+
     private void respondWithCommit() {
         var sent = replica.take(ReplicaEffect.SendToCoordinator.class);
         var query = (TransactionMessage.Query) sent.getLast().message();

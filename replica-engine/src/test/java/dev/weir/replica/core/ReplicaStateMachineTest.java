@@ -132,11 +132,27 @@ class ReplicaStateMachineTest {
                 config(Durability.FSYNC, 2));
 
         replica.produce("early", plain(1), Acks.LEADER);
-        replica.tick(ProduceProcessor.ELR_COMPARISON_TIMEOUT_MS);
+        replica.tick(LogComparisonWindow.TIMEOUT_MS);
         replica.produce("late", plain(1), Acks.LEADER);
 
         assertThat(replica.outcome("early")).contains(new ProduceOutcome.NotEnoughReplicas(1, 2));
         assertThat(replica.receipt("late").baseOffset()).isZero();
+    }
+
+    @Test
+    void replicaThatWasOutOfSyncJoinsOnlyAfterTheElrHadTimeToCompareLogs() {
+        var replica = new ReplicaHarness();
+        var alone = assignment(NODE, 1, 1, List.of(NODE, OTHER, 3), List.of(NODE));
+        replica.image(
+                AssignmentBuilder.from(alone).elr(List.of(3)).build(), config(Durability.FSYNC, 2));
+        replica.open(OTHER, 1, 1, 0, -1);
+        replica.ack(OTHER, 1, 1, 0, 0);
+        assertThat(replica.take(ReplicaEffect.ProposeIsr.class)).isEmpty();
+
+        replica.tick(LogComparisonWindow.TIMEOUT_MS);
+        replica.ack(OTHER, 1, 1, 0, 0);
+
+        assertThat(replica.take(ReplicaEffect.ProposeIsr.class)).hasSize(1);
     }
 
     @Test
