@@ -4,7 +4,7 @@ package dev.weir.cli;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.weir.broker.NodeDirectories;
 import dev.weir.broker.TestCluster;
@@ -79,15 +79,18 @@ class DiskShortageTest {
         fillAll(resource);
         CliRunResult.await(() -> operator.run("cluster health"), out -> out.contains("DISK_FULL"));
         cluster.createTopic("new", 1);
-        assertThatThrownBy(() -> write("new", Duration.ofSeconds(1)))
-                .isInstanceOf(CompletionException.class)
-                .hasMessageContaining(resource == Resource.BYTES ? "full" : "inodes");
+        // A short attempt can also end before the partition has a leader.
+        var rejection =
+                await("a write is rejected")
+                        .until(() -> failureOfWrite("new"), text -> text.contains("LOG_DIR_FULL"));
+        assertThat(rejection).contains(resource == Resource.BYTES ? "full" : "inodes");
         assertReadable("kept");
 
         cluster.stopAll();
         fillAll(resource);
         cluster.start(1, 2, 3);
         assertReadable("kept");
+        assertReadable("trimmed");
 
         // Each time, the other program first takes what was released or freed.
         fillAll(resource);
@@ -114,8 +117,7 @@ class DiskShortageTest {
         createWithRecords("deleted");
         awaitSegments(1);
         // Ratis frees the unused part of a log segment at the end of its term.
-        cluster.createTopic("wide", 600);
-        cluster.deleteTopic("wide");
+        growMetadataLog();
         cluster.awaitMetadataSync();
         int leader = operator.leaderSeenBy(1);
         int full = leader % 3 + 1;
@@ -126,7 +128,16 @@ class DiskShortageTest {
         Files.delete(spare);
 
         cluster.member(leader).restart();
-        awaitSuspended(full, true);
+        // The new term has space after an additional election, or if a checkpoint has released
+        // the ballast of the data directory. The metadata history then runs out of space instead.
+        Await.repeatUntil(
+                "node " + full + " has stopped voting",
+                Await.TIMEOUT,
+                () -> isSuspended(full),
+                () -> {
+                    fill(full, Resource.BYTES);
+                    growMetadataLog();
+                });
         cluster.deleteTopic("deleted");
         awaitSegments(0);
 
@@ -152,6 +163,8 @@ class DiskShortageTest {
         start(1);
         createWithRecords("kept");
         removeBallast(metadataDir(1));
+        // A checkpoint would otherwise release space, which the change could use.
+        removeBallast(operator.dataDir(1));
         fill(1, Resource.BYTES);
 
         // The change is larger than what is left of the last block of the metadata history.
@@ -169,7 +182,6 @@ class DiskShortageTest {
 
         // Without any ballast, a start waits for space.
         cluster.stop(1);
-        removeBallast(operator.dataDir(1));
         fill(1, Resource.BYTES);
         new NodeDirectories(cluster.config(1)).awaitSpace(() -> free(1));
         assertThat(otherFiles(1)).doesNotExist();
@@ -203,6 +215,17 @@ class DiskShortageTest {
         }
     }
 
+    private String failureOfWrite(String topic) {
+        var failure = catchThrowable(() -> write(topic, Duration.ofSeconds(1)));
+        assertThat(failure).isInstanceOf(CompletionException.class);
+        return failure.getMessage();
+    }
+
+    private void growMetadataLog() {
+        cluster.createTopic("wide", 600);
+        cluster.deleteTopic("wide");
+    }
+
     private void assertReadable(String topic) {
         try (var client = WeirClient.connect(cluster.bootstrap());
                 var reader = client.reader(ReaderConfig.DEFAULT)) {
@@ -218,14 +241,12 @@ class DiskShortageTest {
 
     private void awaitSuspended(int id, boolean expected) {
         await("node " + id + (expected ? " has stopped voting" : " votes again"))
-                .until(
-                        () ->
-                                cluster.node(id).problems().current().stream()
-                                                .anyMatch(
-                                                        problem ->
-                                                                problem.message()
-                                                                        .contains("stopped voting"))
-                                        == expected);
+                .until(() -> isSuspended(id) == expected);
+    }
+
+    private boolean isSuspended(int id) {
+        return cluster.node(id).problems().current().stream()
+                .anyMatch(problem -> problem.message().contains("stopped voting"));
     }
 
     /// Waits until each node has this number of segment files.

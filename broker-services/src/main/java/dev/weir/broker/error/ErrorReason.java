@@ -212,7 +212,7 @@ public enum ErrorReason {
             Retry.YES,
             "The disk of the partition's leader is full, or too few replicas are in sync because"
                     + " their disks are full. Nothing was stored. Reads still work.",
-            "Free disk space or delete topics, then retry."),
+            "Free up bytes or inodes (see `df` and `df -i`) or delete topics, then retry."),
     LOG_DIR_OFFLINE(
             Retry.YES,
             "The data directory that holds the partition has failed and accepts no more records.",

@@ -151,8 +151,8 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                             ErrorReason.LOG_DIR_FULL,
                             "%s has no disk space for records: "
                                     + reason
-                                    + "; nothing was stored, and reads still work; free disk"
-                                    + " space");
+                                    + "; nothing was stored, and reads still work; free up bytes"
+                                    + " or inodes (see 'df' and 'df -i')");
             case ProduceOutcome.LogDirOffline(_, var outcomeUnknown) ->
                     outcomeUnknown
                             ? outcomeUnknown("its data directory failed or the partition stopped")

@@ -218,8 +218,8 @@ final class LeaderState implements EpochState {
                 : new ProduceOutcome.LogDirFull(
                         "the disks of nodes "
                                 + full
-                                + " are full, so fewer replicas than min.insync.replicas are in"
-                                + " sync");
+                                + " are full (no free bytes or inodes), so fewer replicas than"
+                                + " min.insync.replicas are in sync");
     }
 
     /// Returns the progress of all replicas, the leader first.

@@ -219,7 +219,8 @@ public final class PartitionFindings {
                                 + leader
                                 + ", was too full for the last write; reads still work")
                 .withAdvice(
-                        "free disk space on that node, or lower retention.bytes of a large topic");
+                        "free up bytes or inodes on that node, or lower retention.bytes of a large"
+                                + " topic");
     }
 
     private static Finding corruption(PartitionFacts facts, int leader) {

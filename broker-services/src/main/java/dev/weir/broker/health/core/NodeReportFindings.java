@@ -154,6 +154,10 @@ final class NodeReportFindings {
                                 "The disk of node %d at %s is full"
                                         .formatted(report.nodeId(), disk.path()),
                                 remedy
+                                        + (disk.freeBytes() < FULL_BYTES
+                                                ? ""
+                                                : "The disk has free bytes, so check its inodes"
+                                                        + " (df -i) and its quota. ")
                                         + "The replicas on this disk reject writes, but reads still"
                                         + " work."));
             } else if (freeRatio(disk) < MIN_FREE_RATIO) {
