@@ -66,6 +66,7 @@ import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DirectoryDependencies;
 import dev.weir.replica.storage.DirectoryOpener;
 import dev.weir.replica.storage.PartitionRegistry;
+import dev.weir.replica.storage.SpaceAwaitingOpener;
 
 import io.grpc.Channel;
 import io.grpc.ServerInterceptors;
@@ -165,14 +166,20 @@ public final class BrokerNode implements AutoCloseable {
     }
 
     /// Starts a node without waiting for it to become ready; see [#awaitReady]. The node may be
-    /// closed before then.
+    /// closed before then. Blocks while a data directory is too full to be opened.
     ///
     /// @throws BrokerStartException if the node cannot start
     public static BrokerNode launch(BrokerConfig config) {
-        return launch(config, BrokerNode::haltProcess, Authenticator.NONE, Authorizer.ALLOW_ALL);
+        return launch(
+                config,
+                BrokerNode::haltProcess,
+                Authenticator.NONE,
+                Authorizer.ALLOW_ALL,
+                new SpaceAwaitingOpener(DataDirectory::open));
     }
 
-    /// Like [#launch(BrokerConfig)], for a node that identifies and authorizes its clients.
+    /// Like [#launch(BrokerConfig)], for a node that identifies and authorizes its clients. Fails
+    /// instead of waiting for disk space.
     public static BrokerNode launch(
             BrokerConfig config,
             HaltCallback halt,

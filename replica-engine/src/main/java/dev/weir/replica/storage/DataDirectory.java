@@ -144,12 +144,13 @@ public final class DataDirectory implements AutoCloseable {
     private volatile AppliedImage applied = new AppliedImage(TimelineHistory.NONE, 0);
 
     private DataDirectory(
-            DataDirectoryConfig config, Environment environment, StorageExecutors threads) {
+            DataDirectoryConfig config,
+            Environment environment,
+            StorageExecutors threads,
+            LogDirectory directory) {
         this.threads = threads;
         this.ports = environment.ports();
-        directory =
-                LogDirectory.open(
-                        environment.disk(), config.path(), config.budgets(), threads.background());
+        this.directory = directory;
         // Use the directory's disk, so that an I/O error on these files fails the directory just as
         // one on a log does.
         var disk = directory.disk();
@@ -353,12 +354,30 @@ public final class DataDirectory implements AutoCloseable {
         checkIdentity(config, environment.disk());
         var threads = StorageExecutors.start(config);
         try {
-            var opened = new DataDirectory(config, environment, threads);
+            var opened = create(config, environment, threads);
             opened.startTimers(config.retentionCheckMs());
             return opened;
         } catch (RuntimeException e) {
             threads.stopTimers();
             threads.stop();
+            throw e;
+        }
+    }
+
+    /// Leaves the directory unlocked if it fails, so that it can be repeated.
+    private static DataDirectory create(
+            DataDirectoryConfig config, Environment environment, StorageExecutors threads) {
+        var logs =
+                LogDirectory.open(
+                        environment.disk(), config.path(), config.budgets(), threads.background());
+        try {
+            return new DataDirectory(config, environment, threads, logs);
+        } catch (RuntimeException e) {
+            try {
+                logs.close();
+            } catch (LogException closing) {
+                e.addSuppressed(closing);
+            }
             throw e;
         }
     }

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.storage;
+
+import dev.weir.log.LogException;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.UUID;
+
+/// Opens a data directory, and waits without a timeout while its disk is too full for that. The
+/// replay of a journal can need as much space as the journal has, which exceeds the ballast (ADR
+/// 0047). A failed attempt keeps the journal, so it can be repeated.
+///
+/// Thread-safe. An interrupt ends the wait with the last failure.
+public final class SpaceAwaitingOpener implements DirectoryOpener {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SpaceAwaitingOpener.class);
+
+    private static final long FIRST_DELAY_MS = 100;
+    private static final long MAX_DELAY_MS = 5_000;
+
+    private final DirectoryOpener opener;
+
+    public SpaceAwaitingOpener(DirectoryOpener opener) {
+        this.opener = opener;
+    }
+
+    @Override
+    public DataDirectory open(
+            DataDirectoryConfig config, DirectoryDependencies ports, UUID incarnation) {
+        for (long delayMs = FIRST_DELAY_MS; ; delayMs = Math.min(2 * delayMs, MAX_DELAY_MS)) {
+            try {
+                return opener.open(config, ports, incarnation);
+            } catch (LogException.DiskFullException full) {
+                if (delayMs == FIRST_DELAY_MS) {
+                    LOG.warn(
+                            "Cannot open the data directory {} yet: {}. The node starts when bytes"
+                                    + " or inodes are freed; a replay of the journal needs at most"
+                                    + " the size of journal.wal. Do not delete that file",
+                            config.path(),
+                            full.getMessage());
+                }
+                try {
+                    Thread.sleep(delayMs);
+                } catch (InterruptedException _) {
+                    Thread.currentThread().interrupt();
+                    throw full;
+                }
+            }
+        }
+    }
+}
