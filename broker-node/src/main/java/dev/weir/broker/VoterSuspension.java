@@ -38,7 +38,7 @@ final class VoterSuspension {
 
     /// Returns the halt callback for one member. It turns a failure for lack of space into a
     /// request, and ignores the failures that follow from it. Any other cause among those occurs
-    /// again in the next member, except for a failed flush, which therefore always halts.
+    /// again in the next member, except for an I/O error of a flush, which therefore always halts.
     ///
     /// @param onRequest must not block
     HaltCallback intercept(HaltCallback halt, Runnable onRequest) {
@@ -48,7 +48,8 @@ final class VoterSuspension {
                 LOG.warn("The quorum member has run out of disk space: {}", String.valueOf(cause));
                 isRequested.set(true);
                 onRequest.run();
-            } else if (hasRunOutOfSpace.get() && !DiskShortage.isFailedFlush(cause)) {
+            } else if (hasRunOutOfSpace.get()
+                    && (DiskShortage.isCauseOf(cause) || !DiskShortage.isFailedFlush(cause))) {
                 LOG.debug(
                         "Ignoring a failure of a member that is being suspended: {}",
                         reason,

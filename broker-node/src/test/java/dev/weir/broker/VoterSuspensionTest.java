@@ -16,15 +16,16 @@ import java.util.ArrayList;
 class VoterSuspensionTest {
 
     @Test
-    void haltsOnlyForAFailedFlushOnceTheMemberHasRunOutOfSpace() {
+    void haltsOnlyForAnIoErrorOfAFlushOnceTheMemberHasRunOutOfSpace() {
         var halts = new ArrayList<String>();
         var suspension = new VoterSuspension(Path.of("metadata"));
         var halt = suspension.intercept((reason, _) -> halts.add(reason), () -> {});
 
-        halt.halt("full", DiskShortage.error());
+        halt.halt("full", thrownByFlush(DiskShortage.error()));
+        halt.halt("still full", thrownByFlush(DiskShortage.error()));
         halt.halt("consequence", new IllegalStateException("the log has failed"));
         halt.halt("closed", thrownByFlush(new ClosedChannelException()));
-        halt.halt("flush", thrownByFlush(DiskShortage.error()));
+        halt.halt("flush", thrownByFlush(new IOException("Input/output error")));
 
         assertThat(suspension.takeRequest()).isTrue();
         assertThat(halts).containsExactly("flush");

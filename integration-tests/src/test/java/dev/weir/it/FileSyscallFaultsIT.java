@@ -19,7 +19,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -113,8 +112,7 @@ class FileSyscallFaultsIT {
     @CsvSource({
         "write, EIO, true",
         "'fsync,fdatasync', EIO, true",
-        "'fsync,fdatasync', EIO, false",
-        "'fsync,fdatasync', ENOSPC, true"
+        "'fsync,fdatasync', EIO, false"
     })
     void metadataLogErrorHaltsNodeAndWritesContinue(
             String calls, String error, boolean onController) {
@@ -134,13 +132,14 @@ class FileSyscallFaultsIT {
         }
     }
 
-    @Test
-    void metadataLogWithoutSpaceSuspendsVoterAndWritesContinue() {
+    @ParameterizedTest
+    @CsvSource({"write", "'fsync,fdatasync'"})
+    void metadataLogWithoutSpaceSuspendsVoterAndWritesContinue(String calls) {
         var node = cluster.node(cluster.controller(client));
         var topic = createTopic();
         try (var load = VerifiableWorkload.start(topic, PARTITIONS, cluster.connection())) {
             var logPosition = node.logText().length();
-            disks.inject(node.id(), new Fault("write", "ENOSPC", 1, METADATA));
+            disks.inject(node.id(), new Fault(calls, "ENOSPC", 1, METADATA));
             writeThroughOtherNode(node, topic + "-more");
 
             awaitCluster("node " + node.id() + " resumes voting")

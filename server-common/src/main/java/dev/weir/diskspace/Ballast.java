@@ -49,7 +49,7 @@ public final class Ballast {
     }
 
     /// Runs `write`. After each failure for [lack of space][DiskShortage], releases one step and
-    /// runs it again, so it must be repeatable. Throws its last failure if no ballast remains.
+    /// runs it again, so it must be repeatable. If it flushes, it must repeat its writes too. Throws its last failure if no ballast remains.
     public <T> T call(Supplier<T> write) {
         while (true) {
             try {
@@ -87,8 +87,10 @@ public final class Ballast {
         }
     }
 
-    /// Releases both kinds, because the error does not tell which one is lacking.
-    private boolean releaseStep() {
+    /// Releases some bytes and an inode, because an error does not tell which kind is lacking.
+    ///
+    /// @return false if no ballast remains
+    public boolean releaseStep() {
         boolean hasReleasedBytes = releaseBytes();
         return releaseInode() || hasReleasedBytes;
     }

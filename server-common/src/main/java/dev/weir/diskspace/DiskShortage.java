@@ -10,7 +10,11 @@ import java.util.List;
 import java.util.Set;
 
 /// Recognizes the failures that only a lack of free bytes or inodes has caused. Such a failure
-/// leaves everything intact that was written before, and ends when space is freed.
+/// leaves everything intact that was flushed before, and ends when space is freed.
+///
+/// File systems that allocate space late, such as NFS, report a shortage from a flush. The kernel
+/// may then have discarded the unflushed writes although they are still readable, so they must be
+/// written again before another flush counts.
 public final class DiskShortage {
 
     private static final String ENOSPC = "No space left on device";
@@ -25,12 +29,10 @@ public final class DiskShortage {
 
     private DiskShortage() {}
 
-    /// Returns whether a shortage is the root cause of `failure`. A failed flush never counts,
-    /// because the kernel has then discarded writes that had succeeded.
+    /// Returns whether a shortage is the root cause of `failure`.
     public static boolean isCauseOf(@Nullable Throwable failure) {
         return rootCause(failure) instanceof IOException error
-                && MESSAGES.stream().anyMatch(String.valueOf(error.getMessage())::contains)
-                && !isFailedFlush(error);
+                && MESSAGES.stream().anyMatch(String.valueOf(error.getMessage())::contains);
     }
 
     /// Returns whether the root cause of `failure` is an error that the kernel reported for a

@@ -63,18 +63,6 @@ class BallastTest {
     }
 
     @Test
-    void failedFlushIsNotAShortage() {
-        var error = DiskShortage.error();
-        error.setStackTrace(
-                new StackTraceElement[] {
-                    new StackTraceElement(
-                            null, "java.base", null, "sun.nio.ch.FileChannelImpl", "force", null, 1)
-                });
-
-        assertThat(DiskShortage.isCauseOf(new UncheckedIOException(error))).isFalse();
-    }
-
-    @Test
     void makesRoomForInodesWithoutReleasingBytes() {
         assertThat(ballast.makeRoom(0, 3)).isTrue();
 

@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.disk;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.diskspace.Ballast;
+import dev.weir.diskspace.DiskShortage;
 import dev.weir.diskspace.DiskSpace;
 import dev.weir.log.LogException;
+
+import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -17,6 +22,9 @@ import java.util.List;
 /// Records never use the ballast. While the disk is short of bytes or inodes, no directory or
 /// segment is created either, because it would take what was released for other files.
 ///
+/// A state file is replaced by way of a temporary file. If the flush of that file reports a lack of
+/// space, the previous version is still intact, so the disk counts as full and not as failed.
+///
 /// Thread-safe.
 public final class BallastDisk extends ForwardingDisk {
 
@@ -25,6 +33,8 @@ public final class BallastDisk extends ForwardingDisk {
 
     /// The free space that a new segment needs. It exceeds what a ballast releases for one write.
     private static final long MIN_FREE_BYTES = 8L << 20;
+
+    private static final String TEMPORARY_SUFFIX = ".tmp";
 
     private final Path directory;
     private final Ballast ballast;
@@ -121,6 +131,10 @@ public final class BallastDisk extends ForwardingDisk {
 
     private final class RetryingFile extends ForwardingDiskFile {
 
+        /// The failure of a temporary file's flush. A later flush would skip the lost pages.
+        @GuardedBy("this")
+        private LogException.@Nullable DiskFullException flushFailure;
+
         RetryingFile(DiskFile file) {
             super(file);
         }
@@ -128,6 +142,24 @@ public final class BallastDisk extends ForwardingDisk {
         @Override
         public void allocate(long fromBytes, long toBytes) {
             file.allocate(fromBytes, toBytes);
+        }
+
+        @Override
+        public synchronized void flush() {
+            if (flushFailure != null) {
+                throw flushFailure;
+            }
+            try {
+                file.flush();
+            } catch (LogException.DiskFailedException e) {
+                if (!path().toString().endsWith(TEMPORARY_SUFFIX) || !DiskShortage.isCauseOf(e)) {
+                    throw e;
+                }
+                var full = new LogException.DiskFullException(path(), 0, e);
+                flushFailure = full;
+                var _ = ballast.releaseStep();
+                throw full;
+            }
         }
 
         @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.history;
 
+import dev.weir.diskspace.DiskShortage;
 import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.identity.AtomicFile;
@@ -364,12 +365,21 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         return latestOffset;
     }
 
+    /// Flushes the history and closes it. A lack of space is not an error here, because the Raft
+    /// log still has the batches that are not durable.
     @Override
     public synchronized void close() {
-        if (activeFile != null) {
-            activeFile.flush();
+        try {
+            if (activeFile != null) {
+                activeFile.flush();
+            }
+        } catch (QuorumException e) {
+            if (!DiskShortage.isCauseOf(e)) {
+                throw e;
+            }
+        } finally {
+            closeActiveFile();
         }
-        closeActiveFile();
     }
 
     private HistoryDeltaFile activeFile() {

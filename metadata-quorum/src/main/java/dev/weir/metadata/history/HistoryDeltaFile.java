@@ -2,6 +2,7 @@
 package dev.weir.metadata.history;
 
 import dev.weir.metadata.QuorumException;
+import dev.weir.metadata.identity.FileRewriter;
 
 import org.jspecify.annotations.Nullable;
 
@@ -45,10 +46,14 @@ final class HistoryDeltaFile implements AutoCloseable {
     private final FileChannel channel;
     private long endBytes;
 
+    /// Whether a flush may have failed since the last successful one, even in an earlier process.
+    private boolean needsRewrite;
+
     private HistoryDeltaFile(Path file, FileChannel channel, long endBytes) {
         this.file = file;
         this.channel = channel;
         this.endBytes = endBytes;
+        this.needsRewrite = endBytes > MAGIC.length;
     }
 
     /// Receives each complete record of a file, in order.
@@ -122,11 +127,16 @@ final class HistoryDeltaFile implements AutoCloseable {
         }
     }
 
-    /// Makes every record durable.
+    /// Makes every record durable. The call can be repeated after a failure.
     void flush() {
+        if (needsRewrite) {
+            FileRewriter.rewrite(file);
+            needsRewrite = false;
+        }
         try {
             channel.force(false);
         } catch (IOException e) {
+            needsRewrite = true;
             throw new QuorumException.Io(file, "flush", e);
         }
     }

@@ -3,7 +3,10 @@ package dev.weir.metadata.quorum;
 
 import dev.weir.diskspace.DiskShortage;
 import dev.weir.metadata.QuorumException;
+import dev.weir.metadata.identity.FileRewriter;
 import dev.weir.metadata.identity.MetadataDirectory;
+
+import java.nio.file.Path;
 
 /// Sizes the ballast of a metadata directory, and releases it for the writes of Ratis, which cannot
 /// be repeated after a failure (ADR 0047). Thread-safe; the methods block on the disk.
@@ -41,6 +44,19 @@ final class MetadataDiskReserve {
         if (!makeRoomForRatis(directory)) {
             throw new QuorumException.Io(
                     directory.path(), "write the metadata log in", DiskShortage.error());
+        }
+    }
+
+    /// Runs [FileRewriter#rewrite]. A file system that never overwrites data needs space for a
+    /// second copy, so a failure for lack of space releases that much for the next attempt.
+    static void rewrite(MetadataDirectory directory, Path file) {
+        try {
+            FileRewriter.rewrite(file);
+        } catch (QuorumException e) {
+            if (DiskShortage.isCauseOf(e)) {
+                var _ = directory.ballast().makeRoom(file.toFile().length() + RATIS_BYTES, 0);
+            }
+            throw e;
         }
     }
 }

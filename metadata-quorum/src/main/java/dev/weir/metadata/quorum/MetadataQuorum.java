@@ -71,6 +71,7 @@ public final class MetadataQuorum implements AutoCloseable {
         var tuning = config.tuning();
         MetadataDiskReserve.refill(directory, tuning.ballastBytes());
         MetadataDiskReserve.requireRoomForRatis(directory);
+        RaftGroupDirectory.makeDurable(directory);
         var limits =
                 new HistoryRetention(
                         tuning.history().retentionMs(), tuning.history().retentionBytes());

@@ -104,6 +104,25 @@ final class RaftGroupDirectory {
         quarantineIfCorrupt(votersFile(directory));
     }
 
+    /// Makes everything durable that a starting member will read. Ratis counts the entries that it
+    /// finds as flushed, although the previous member may have ended before or during their flush.
+    /// Only an open segment can have such entries. The other files are flushed before they get
+    /// their names.
+    ///
+    /// @throws QuorumException.Io if that fails; the member must not start then
+    static void makeDurable(MetadataDirectory directory) {
+        var current = groupPath(directory.path(), directory.identity()).resolve("current");
+        try (var segments = Files.newDirectoryStream(current, "log_inprogress_*")) {
+            for (var segment : segments) {
+                MetadataDiskReserve.rewrite(directory, segment);
+            }
+        } catch (IOException e) {
+            throw new QuorumException.Io(current, "list", e);
+        }
+        AtomicFile.syncDirectory(current);
+        AtomicFile.syncDirectory(directory.path());
+    }
+
     /// Returns the file in which Ratis keeps a copy of the log's latest configuration entry.
     static Path votersFile(MetadataDirectory directory) {
         return groupPath(directory.path(), directory.identity())

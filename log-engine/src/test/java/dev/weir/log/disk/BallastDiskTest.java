@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.disk;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.diskspace.DiskShortage;
+import dev.weir.log.LogException;
+import dev.weir.log.checkpoint.CheckpointFile;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.List;
+
+/// Tests which failed flushes [BallastDisk] reports as a full disk.
+class BallastDiskTest {
+
+    @TempDir private Path directory;
+
+    private final ArrayDeque<IOException> flushErrors = new ArrayDeque<>();
+    private Disk disk;
+
+    @BeforeEach
+    void createDisk() {
+        var failing =
+                new ForwardingDisk(new RealDisk()) {
+                    @Override
+                    public DiskFile create(Path path) {
+                        return failing(super.create(path));
+                    }
+                };
+        disk = new BallastDisk(failing, directory, List.of(".log"), ".sidecar");
+    }
+
+    private DiskFile failing(DiskFile real) {
+        return new ForwardingDiskFile(real) {
+            @Override
+            public void flush() {
+                if (!flushErrors.isEmpty()) {
+                    throw IoExceptionMapper.ofFlush(path(), "flush", flushErrors.remove());
+                }
+            }
+        };
+    }
+
+    @Test
+    void stateFileKeepsItsContentsIfTheFlushOfTheNextVersionLacksSpace() {
+        CheckpointFile.replace(disk, directory, "state", new byte[] {1});
+        flushErrors.add(DiskShortage.error());
+
+        assertThatThrownBy(() -> CheckpointFile.replace(disk, directory, "state", new byte[] {2}))
+                .isInstanceOf(LogException.DiskFullException.class);
+
+        assertThat(directory.resolve("state")).hasBinaryContent(new byte[] {1});
+        CheckpointFile.replace(disk, directory, "state", new byte[] {3});
+        assertThat(directory.resolve("state")).hasBinaryContent(new byte[] {3});
+    }
+
+    @Test
+    void temporaryFileIsNeverDurableAfterAFailedFlush() {
+        flushErrors.add(DiskShortage.error());
+
+        try (var file = disk.create(directory.resolve("state.tmp"))) {
+            assertThatThrownBy(file::flush).isInstanceOf(LogException.DiskFullException.class);
+            assertThatThrownBy(file::flush).isInstanceOf(LogException.DiskFullException.class);
+        }
+    }
+
+    @Test
+    void otherFailedFlushesAreDiskFailures() {
+        assertDiskFailure("state.tmp", new IOException("Input/output error"));
+        assertDiskFailure("0.sidecar", DiskShortage.error());
+        assertDiskFailure("0.log", DiskShortage.error());
+    }
+
+    private void assertDiskFailure(String name, IOException error) {
+        flushErrors.add(error);
+        try (var file = disk.create(directory.resolve(name))) {
+            assertThatThrownBy(file::flush).isInstanceOf(LogException.DiskFailedException.class);
+        }
+    }
+}
