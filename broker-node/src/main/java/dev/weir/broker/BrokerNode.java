@@ -458,7 +458,7 @@ public final class BrokerNode implements AutoCloseable {
             DirectoryOriginCheck origins, EventLoops loops, PeerSecurity peers) {
         var metadata =
                 new NodeMetadataAccess(
-                        config, origins.latestPosition(), loops, peers, metrics.registry(), halt);
+                        config, origins.latestPosition(), () -> assignedOffset.offset() > 0, loops, peers, metrics.registry(), halt);
         shutdown.add(Component.METADATA, metadata::close);
         shutdown.add(Component.LEADERSHIP, metadata::transferLeadership);
         problems.addSource(metadata::divergence);

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
@@ -50,10 +51,12 @@ final class NodeMetadataAccess implements AutoCloseable {
     /// Starts this node's quorum member, or starts fetching metadata in the background.
     ///
     /// @param storedPosition the position under which the data directories were last used
+    /// @param hasAssignedReplicas returns whether the node has applied an image to its replicas
     /// @throws dev.weir.metadata.QuorumException if the node cannot take part in the quorum
     NodeMetadataAccess(
             BrokerConfig config,
             Optional<TimelinePosition> storedPosition,
+            BooleanSupplier hasAssignedReplicas,
             EventLoops loops,
             PeerSecurity peers,
             MeterRegistry meters,
@@ -75,6 +78,7 @@ final class NodeMetadataAccess implements AutoCloseable {
                         config,
                         source,
                         storedPosition,
+                        hasAssignedReplicas,
                         channels::open,
                         peers.voters(),
                         meters,

@@ -84,6 +84,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
     private final BrokerConfig config;
     private final SwitchableMetadataSource source;
     private final Optional<TimelinePosition> storedPosition;
+    private final BooleanSupplier hasAssignedReplicas;
     private final Function<Endpoint, ManagedChannel> channelFactory;
     private final VoterConnections voterConnections;
     private final MeterRegistry meters;
@@ -113,11 +114,13 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
     private boolean hasLoggedReplacedDisk;
 
     /// @param storedPosition the position under which the data directories were last used
+    /// @param hasAssignedReplicas returns whether the node has applied an image to its replicas
     /// @param channelFactory opens a new channel to an internal listener
     QuorumRoleManager(
             BrokerConfig config,
             SwitchableMetadataSource source,
             Optional<TimelinePosition> storedPosition,
+            BooleanSupplier hasAssignedReplicas,
             Function<Endpoint, ManagedChannel> channelFactory,
             VoterConnections voterConnections,
             MeterRegistry meters,
@@ -125,6 +128,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         this.config = config;
         this.source = source;
         this.storedPosition = storedPosition;
+        this.hasAssignedReplicas = hasAssignedReplicas;
         this.channelFactory = channelFactory;
         this.voterConnections = voterConnections;
         this.meters = meters;
@@ -273,6 +277,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                         config.nodeId(),
                         source::image,
                         storedPosition,
+                        hasAssignedReplicas,
                         this::feedAddresses,
                         channelFactory,
                         source::onPossibleLeaderChange);

@@ -143,6 +143,7 @@ class WrongClusterTest {
                         2,
                         () -> ClusterImage.EMPTY,
                         Optional.empty(),
+                        () -> false,
                         () -> addresses,
                         address -> {
                             contacted.add(address);

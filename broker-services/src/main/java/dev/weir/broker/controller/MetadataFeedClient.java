@@ -93,6 +93,10 @@ final class MetadataFeedClient implements AutoCloseable {
         /// unless the node has read the metadata from its own quorum member.
         ClusterImage nodeImage();
 
+        /// Returns whether this process has applied an image to its replicas. A voter that is
+        /// suspended while it starts has only loaded its snapshot.
+        boolean hasAssignedReplicas();
+
         /// Returns the position under which an earlier process last used the data directories.
         Optional<TimelinePosition> storedPosition();
 
@@ -404,7 +408,9 @@ final class MetadataFeedClient implements AutoCloseable {
             }
             if (relation == TimelineRelation.BEHIND) {
                 onFeedEnded(this, "the voter sent an older image", RETRY_MS);
-            } else if (relation == TimelineRelation.UNKNOWN && applied.isPresent()) {
+            } else if (relation == TimelineRelation.UNKNOWN
+                    && applied.isPresent()
+                    && receiver.hasAssignedReplicas()) {
                 // A starting node keeps the replicas that the image lacks as orphans.
                 endForGood(
                         "this process has missed too many controller changes to verify the cluster"

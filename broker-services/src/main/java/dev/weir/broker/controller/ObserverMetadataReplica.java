@@ -30,6 +30,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -49,11 +50,13 @@ public final class ObserverMetadataReplica implements MetadataReplica, AutoClose
     private final Runnable onLeaderChange;
     private final Supplier<ClusterImage> nodeImage;
     private final Optional<TimelinePosition> storedPosition;
+    private final BooleanSupplier hasAssignedReplicas;
     private volatile QuorumView view = QuorumView.getDefaultInstance();
     private volatile HaltCallback halt = (_, _) -> {};
 
     /// @param nodeImage returns the node's latest image, from which the first image must descend
     /// @param storedPosition the position that applies instead if that image has none
+    /// @param hasAssignedReplicas returns whether the node has applied an image to its replicas
     /// @param addresses returns the internal addresses to try besides those of the known voters
     /// @param channelFactory opens a new channel, which the feed shuts down
     /// @param onLeaderChange called on the feed thread when the quorum leader may have changed
@@ -62,6 +65,7 @@ public final class ObserverMetadataReplica implements MetadataReplica, AutoClose
             int nodeId,
             Supplier<ClusterImage> nodeImage,
             Optional<TimelinePosition> storedPosition,
+            BooleanSupplier hasAssignedReplicas,
             Supplier<List<Endpoint>> addresses,
             Function<Endpoint, ManagedChannel> channelFactory,
             Runnable onLeaderChange) {
@@ -70,6 +74,7 @@ public final class ObserverMetadataReplica implements MetadataReplica, AutoClose
         this.onLeaderChange = onLeaderChange;
         this.nodeImage = nodeImage;
         this.storedPosition = storedPosition;
+        this.hasAssignedReplicas = hasAssignedReplicas;
         this.feed =
                 new MetadataFeedClient(
                         clusterId, nodeId, addresses, channelFactory, new PublishingReceiver());
@@ -238,6 +243,11 @@ public final class ObserverMetadataReplica implements MetadataReplica, AutoClose
         @Override
         public ClusterImage nodeImage() {
             return nodeImage.get();
+        }
+
+        @Override
+        public boolean hasAssignedReplicas() {
+            return hasAssignedReplicas.getAsBoolean();
         }
 
         @Override

@@ -7,6 +7,7 @@ import dev.weir.api.internal.v1.FeedMetadataRequest;
 import dev.weir.api.internal.v1.FeedMetadataResponse;
 import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.internal.v1.QuorumView;
+import dev.weir.common.TimelineHistory;
 import dev.weir.common.TimelinePosition;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.RecoveredImage;
@@ -58,6 +59,7 @@ class MetadataFeedClientTest {
 
     private volatile ClusterImage ownImage = ClusterImage.EMPTY;
     private volatile ClusterImage nodeImage = ClusterImage.EMPTY;
+    private volatile boolean hasAssignedReplicas = true;
     private volatile Optional<TimelinePosition> storedPosition = Optional.empty();
     private final BlockingQueue<String> halts = new LinkedBlockingQueue<>();
     private volatile ClusterImage sentImage = ClusterImage.EMPTY;
@@ -223,6 +225,40 @@ class MetadataFeedClientTest {
         }
     }
 
+    @Test
+    void startingVoterAcceptsAnImageThatHasDroppedTheTimelineOfItsSnapshot() throws Exception {
+        hasAssignedReplicas = false;
+        dropTimelineOfNodeImage();
+
+        try (var client = client(this::open)) {
+            client.start();
+
+            assertThat(imageReceived.await(60, TimeUnit.SECONDS)).isTrue();
+            assertThat(halts).isEmpty();
+        }
+    }
+
+    @Test
+    void servingNodeHaltsOnAnImageThatHasDroppedItsTimeline() throws Exception {
+        dropTimelineOfNodeImage();
+
+        try (var client = client(this::open)) {
+            client.start();
+
+            assertThat(halts.poll(60, TimeUnit.SECONDS)).contains("missed too many");
+            assertThat(images).hasValue(0);
+        }
+    }
+
+    private void dropTimelineOfNodeImage() {
+        nodeImage = activate(ClusterImage.EMPTY, 1);
+        var image = nodeImage;
+        for (int offset = 2; offset <= TimelineHistory.MAX_TIMELINES + 1; offset++) {
+            image = activate(image, offset);
+        }
+        sentImage = image;
+    }
+
     /// Returns the image after a new controller has become active at `offset`.
     private static ClusterImage activate(ClusterImage image, long offset) {
         var batch = MetadataBatch.activation(offset, offset, Optional.of(UUID.randomUUID()));
@@ -300,6 +336,11 @@ class MetadataFeedClientTest {
         @Override
         public ClusterImage nodeImage() {
             return nodeImage;
+        }
+
+        @Override
+        public boolean hasAssignedReplicas() {
+            return hasAssignedReplicas;
         }
 
         @Override
