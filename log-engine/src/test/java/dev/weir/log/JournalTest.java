@@ -512,7 +512,32 @@ class JournalTest {
         "journal-checkpoint, true"
     })
     void fileThatIsLostWhileRunningLosesNoRecordAfterTheNextCheck(String name, boolean isReplaced) {
-        startWithFrames(3);
+        startWithFrames(4);
+        lose(name, isReplaced);
+
+        directory.journal().replaceIfLost();
+
+        assertRecoversCompletely(5);
+        assertThat(appendAndFlush(logs)).as("flushes that the new journal refused").isZero();
+        assertRecoversCompletely(6);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false", "true"})
+    void writeToALostFileIsRefusedAndFlushesTheSegmentsOfAllLogs(boolean isReplaced) {
+        start(CONFIG, 2);
+        assertThat(appendAndFlush(logs)).isZero();
+        lose(JournalFile.NAME, isReplaced);
+
+        assertThat(appendAndFlush(logs.subList(1, 2))).as("refused flushes").isOne();
+
+        assertRecoversCompletely(2);
+        assertThat(open(reopen(afterPowerLoss()), 1).logEndOffset()).isEqualTo(3);
+        assertThat(appendAndFlush(logs)).as("flushes that the new journal refused").isZero();
+        assertRecoversCompletely(3);
+    }
+
+    private void lose(String name, boolean isReplaced) {
         disk.delete(PATH.resolve(name));
         if (isReplaced) {
             try (var other = disk.create(PATH.resolve(name))) {
@@ -520,13 +545,6 @@ class JournalTest {
             }
         }
         disk.syncDirectory(PATH);
-        assertThat(appendAndFlush(logs)).isZero();
-
-        directory.journal().replaceIfLost();
-
-        assertRecoversCompletely(5);
-        assertThat(appendAndFlush(logs)).as("flushes that the new journal refused").isZero();
-        assertRecoversCompletely(6);
     }
 
     @Test

@@ -13,13 +13,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /// Implements [Disk] with `java.nio`. On a file system that is not POSIX, as on Windows,
@@ -75,11 +73,7 @@ public final class RealDisk implements Disk {
     @Override
     public Optional<FileStatus> status(Path file) {
         try {
-            var attributes = Files.readAttributes(file, BasicFileAttributes.class);
-            return Optional.of(
-                    new FileStatus(
-                            Objects.requireNonNullElse(attributes.fileKey(), ""),
-                            attributes.size()));
+            return Optional.of(FileStatusReader.read(file));
         } catch (NoSuchFileException _) {
             return Optional.empty();
         } catch (IOException e) {

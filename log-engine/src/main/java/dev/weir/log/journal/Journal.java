@@ -27,7 +27,8 @@ import java.util.function.LongSupplier;
 ///
 /// The journal never waits for space. It refuses entries instead, and their logs flush their own
 /// files. Its file exists from the first write until [#remove], or until [#replaceIfLost] finds
-/// that another process has damaged it.
+/// that another process has damaged it. No entry counts as durable unless the file still had its
+/// name after the flush.
 ///
 /// Thread-safe. A write and a checkpoint can run at the same time.
 public final class Journal {
@@ -60,7 +61,7 @@ public final class Journal {
     private volatile boolean isFull;
 
     /// Whether entries are refused until [#replaceIfLost] has removed a damaged journal.
-    private volatile boolean isLost;
+    private volatile boolean isRetired;
 
     private final ReentrantLock writeLock = new ReentrantLock();
 
@@ -118,6 +119,7 @@ public final class Journal {
     /// @param onDurable receives the index of each entry that has become durable. The others were
     ///   refused. After an I/O error, a flush of their own files reports it.
     public void write(List<SegmentFlush> entries, IntConsumer onDurable) {
+        boolean wasIntact = !isRetired;
         writeLock.lock();
         try {
             var accepted = new ArrayList<Integer>();
@@ -129,6 +131,14 @@ public final class Journal {
             accepted.forEach(onDurable::accept);
         } finally {
             writeLock.unlock();
+        }
+        if (wasIntact && isRetired) {
+            try {
+                // The records of earlier frames are now durable nowhere on this disk.
+                replaceIfLost();
+            } catch (LogException e) {
+                LOG.debug("Failed to replace the journal of {}", directory, e);
+            }
         }
     }
 
@@ -167,7 +177,7 @@ public final class Journal {
     /// Returns the file, positioned where a frame with this entry fits, or null if it has no space.
     @GuardedBy("writeLock")
     private @Nullable JournalFile fileWithSpaceFor(SegmentFlush entry) {
-        if (!isWritable || isLost || refusedEntries.sum() < retryAtRefusedEntries) {
+        if (!isWritable || isRetired || refusedEntries.sum() < retryAtRefusedEntries) {
             return null;
         }
         try {
@@ -214,6 +224,11 @@ public final class Journal {
     private boolean tryAppend(JournalFile target, ByteBuffer frame, List<SegmentFlush> entries) {
         try {
             int bytes = target.append(frame, contents.nextSequence());
+            if (bytes > 0 && !target.isAt(disk, directory.resolve(JournalFile.NAME))) {
+                logLoss(JournalFile.NAME);
+                retire();
+                return false;
+            }
             if (bytes > 0) {
                 contents.onFrame(entries, bytes);
                 entries.forEach(bypass::onEntry);
@@ -291,14 +306,15 @@ public final class Journal {
     /// Checks that a replay would still find the journal's two files. If another process has
     /// deleted, replaced or shortened one, flushes all journaled segments and removes the journal;
     /// the next write creates a new one. Logs flush their own files meanwhile. Call it every few
-    /// seconds. Blocks on disk I/O.
+    /// seconds, because [#write] checks only the file that it writes, and the segments of an idle
+    /// journal may not be flushed yet. Blocks on disk I/O.
     ///
     /// @throws LogException.DiskFailedException if the disk has failed
     public void replaceIfLost() {
         checkpointLock.lock();
         try {
             var current = file;
-            if (current != null && (isLost || detectLoss(current))) {
+            if (current != null && (isRetired || detectLoss(current))) {
                 discard(current);
             }
         } catch (LogException.DiskFullException | LogException.ResourcesExhaustedException e) {
@@ -319,19 +335,28 @@ public final class Journal {
         } else {
             return false;
         }
+        logLoss(name);
+        retire();
+        return true;
+    }
+
+    private void logLoss(String name) {
         LOG.error(
                 "{} was deleted, replaced or truncated by another process; flushing all segments"
                         + " and starting a new journal. Stop that process: a power loss before this"
                         + " check could have lost acknowledged records",
                 directory.resolve(name));
-        // Waits for a running write, whose frame would otherwise escape the flushes.
+    }
+
+    /// Refuses further entries. Waits for a running write, whose frame would otherwise escape the
+    /// flushes of [#discard].
+    private void retire() {
         writeLock.lock();
         try {
-            isLost = true;
+            isRetired = true;
         } finally {
             writeLock.unlock();
         }
-        return true;
     }
 
     @GuardedBy("checkpointLock")
@@ -345,7 +370,7 @@ public final class Journal {
             lost.close();
             file = null;
             durableCheckpoint = contents.neededFrames();
-            isLost = false;
+            isRetired = false;
         } finally {
             writeLock.unlock();
         }

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Tests behavior of [RealDisk] that depends on the operating system.
@@ -67,5 +68,17 @@ class RealDiskTest {
         assertThat(SyncfsVolume.syncfsReportsErrors("Linux", "5.8.0")).isTrue();
         assertThat(SyncfsVolume.syncfsReportsErrors("Linux", "5.4.0-190-generic")).isFalse();
         assertThat(SyncfsVolume.syncfsReportsErrors("Mac OS X", "15.1")).isFalse();
+    }
+
+    @Test
+    void statusIdentifiesAFileIndependentlyOfItsName() throws IOException {
+        var file = Files.write(home.resolve("file"), new byte[3]);
+        var status = disk.status(file).orElseThrow();
+        assertThat(status.sizeBytes()).isEqualTo(3);
+        assertThat(status).isEqualTo(FileStatusReader.readWithTimestamps(file));
+
+        assertThat(disk.status(Files.move(file, home.resolve("moved")))).contains(status);
+        assertThat(disk.status(file)).isEmpty();
+        assertThat(disk.status(Files.write(file, new byte[3])).orElseThrow()).isNotEqualTo(status);
     }
 }
