@@ -319,6 +319,7 @@ public final class BrokerNode implements AutoCloseable {
         var origins = new DirectoryOriginCheck(data.origins());
         var metadata = startMetadata(origins, loops, peers);
         metadataAccess = metadata;
+        metadata.setSpaceReclaimer(data::freeSpace);
         var source = metadata.source();
         var pauses = PauseDetector.instance();
         // Both thread pools write appends, so they are the first to stall on a hung disk.

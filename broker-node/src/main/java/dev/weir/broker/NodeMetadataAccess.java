@@ -132,6 +132,11 @@ final class NodeMetadataAccess implements AutoCloseable {
         roles.onRegistered();
     }
 
+    /// See [QuorumRoleManager#setSpaceReclaimer].
+    void setSpaceReclaimer(Runnable reclaimer) {
+        roles.setSpaceReclaimer(reclaimer);
+    }
+
     /// See [QuorumRoleManager#readinessFailure].
     Optional<String> readinessFailure() {
         return roles.readinessFailure();

@@ -102,6 +102,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
 
     private volatile @Nullable VoterMetadataAccess member;
     private volatile @Nullable ObserverMetadataReplica observer;
+    private volatile Runnable spaceReclaimer = () -> {};
 
     /// The reason for which Ratis has stopped the current member; null while it runs.
     private volatile @Nullable String stopReason;
@@ -183,6 +184,11 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         replacer.enable(voterChanges);
     }
 
+    /// Sets the task that runs every few seconds while the voter stays suspended. It must not block.
+    void setSpaceReclaimer(Runnable reclaimer) {
+        spaceReclaimer = reclaimer;
+    }
+
     /// Returns the problem of a voter that is suspended because its disk is full. Does not block.
     Optional<NodeProblem> suspension() {
         return suspension.problem();
@@ -230,6 +236,7 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
                 throw e;
             }
             suspension.begin();
+            spaceReclaimer.run();
         }
     }
 

@@ -5,12 +5,15 @@ import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
 import dev.weir.diskspace.DiskShortage;
+import dev.weir.diskspace.DiskSpace;
 import dev.weir.metadata.HaltCallback;
+import dev.weir.metadata.quorum.MetadataDiskReserve;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -29,6 +32,10 @@ final class VoterSuspension {
     private final Path directory;
     private final AtomicBoolean isRequested = new AtomicBoolean();
     private volatile boolean isActive;
+
+    /// The advice for an operator, as of the last attempt to resume.
+    private volatile String remedy = "";
+
     private long resumeAtNs = System.nanoTime();
 
     /// @param directory the metadata directory
@@ -70,7 +77,9 @@ final class VoterSuspension {
         return isRequested.getAndSet(false);
     }
 
+    /// Begins or continues a suspension. Blocks on the disk.
     void begin() {
+        remedy = remedy(DiskSpace.of(directory));
         if (!isActive) {
             isActive = true;
             LOG.warn(
@@ -78,6 +87,27 @@ final class VoterSuspension {
                             + " or inodes. It resumes when space is freed",
                     directory);
         }
+    }
+
+    /// Names what the disk lacks for a start of the member.
+    String remedy(DiskSpace disk) {
+        var needs = new ArrayList<String>();
+        if (disk.lacksBytes(MetadataDiskReserve.RATIS_BYTES)) {
+            long bytes = MetadataDiskReserve.RATIS_BYTES - disk.freeBytes();
+            needs.add(Math.ceilDiv(bytes, 1 << 20) + " MiB");
+        }
+        if (disk.lacksInodes(MetadataDiskReserve.RATIS_INODES)) {
+            needs.add((MetadataDiskReserve.RATIS_INODES - disk.freeInodes()) + " inodes");
+        }
+        var action =
+                needs.isEmpty()
+                        ? "The file system at %s reports free space, so check its quota and the volume under it."
+                                .formatted(directory)
+                        : "Free up at least %s on the disk at %s: delete files of other programs, or enlarge it."
+                                .formatted(String.join(" and ", needs), directory);
+        return action
+                + " The node then resumes without a restart. No topic can be deleted until a"
+                + " majority of the voters is voting.";
     }
 
     boolean isActive() {
@@ -109,9 +139,7 @@ final class VoterSuspension {
                                 HealthCode.DISK_FULL,
                                 Severity.BROKEN,
                                 "the metadata disk is full, so the node has stopped voting",
-                                "Free up bytes or inodes at "
-                                        + directory
-                                        + ". The node then resumes without a restart."))
+                                remedy))
                 : Optional.empty();
     }
 }

@@ -4,6 +4,7 @@ package dev.weir.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.diskspace.DiskShortage;
+import dev.weir.diskspace.DiskSpace;
 
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +30,19 @@ class VoterSuspensionTest {
 
         assertThat(suspension.takeRequest()).isTrue();
         assertThat(halts).containsExactly("flush");
+    }
+
+    @Test
+    void remedyNamesWhatTheDiskLacks() {
+        var suspension = new VoterSuspension(Path.of("metadata"));
+        long plenty = 1L << 30;
+
+        assertThat(suspension.remedy(new DiskSpace(plenty, 0, plenty, plenty)))
+                .contains("at least 2 MiB on the disk at metadata");
+        assertThat(suspension.remedy(new DiskSpace(plenty, plenty, plenty, 1)))
+                .contains("at least 3 inodes on");
+        assertThat(suspension.remedy(new DiskSpace(plenty, plenty, plenty, plenty)))
+                .contains("quota");
     }
 
     private static IOException thrownByFlush(IOException error) {

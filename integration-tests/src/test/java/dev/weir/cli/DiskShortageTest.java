@@ -17,6 +17,7 @@ import dev.weir.client.WeirClient;
 import dev.weir.diskspace.Ballast;
 import dev.weir.diskspace.DiskShortage;
 import dev.weir.it.ShellCommand;
+import dev.weir.log.journal.JournalFile;
 import dev.weir.metadata.identity.MetadataDirectory;
 import dev.weir.testkit.Await;
 
@@ -35,6 +36,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -185,6 +187,86 @@ class DiskShortageTest {
         fill(1, Resource.BYTES);
         new NodeDirectories(cluster.config(1)).awaitSpace(() -> free(1));
         assertThat(otherFiles(1)).doesNotExist();
+    }
+
+    @Test
+    @Tag("long")
+    void suspendedMajorityNamesWhatToFreeAndResumesWithThat() throws IOException {
+        start(3);
+        createWithRecords("deleted");
+        awaitSegments(1);
+        // A clean stop leaves nothing that a node could free by itself.
+        cluster.stopWithoutTransfers(1, 2, 3);
+        cluster.start(1, 2, 3);
+        for (int id : List.of(1, 2)) {
+            removeBallast(metadataDir(id));
+            removeBallast(operator.dataDir(id));
+            Files.write(operator.dataDir(id).resolve("spare"), new byte[3 << 20]);
+            fill(id, Resource.BYTES);
+        }
+
+        var change =
+                CompletableFuture.supplyAsync(
+                        () -> operator.run("topic create wide --partitions 300"));
+        awaitSuspended(1, true);
+        awaitSuspended(2, true);
+        CliRunResult.await(
+                () -> operator.run("cluster health"),
+                out ->
+                        out.replaceAll("\\s+", " ")
+                                .contains(" MiB on the disk at " + metadataDir(1)));
+
+        Files.delete(operator.dataDir(1).resolve("spare"));
+        awaitSuspended(1, false);
+        change.join();
+        cluster.deleteTopic("deleted");
+        await("node 1 deletes the records")
+                .ignoreExceptionsInstanceOf(UncheckedIOException.class)
+                .until(() -> segments(mounts.getFirst()), List::isEmpty);
+    }
+
+    @Test
+    @Tag("long")
+    void suspendedVoterFreesItsJournalAndPreallocatedSpace() throws IOException {
+        start(1);
+        cluster.createTopic("kept", 1);
+        var journal = operator.dataDir(1).resolve(JournalFile.NAME);
+        long writtenBytes = 0;
+        try (var client = WeirClient.connect(cluster.bootstrap());
+                var producer = client.producer(ProducerConfig.DEFAULT)) {
+            // Small appends use the journal, and large ones make the log preallocate.
+            for (int bytes : List.of(1, 1, 1, 200_000, 200_000, 200_000, 200_000)) {
+                var value = new byte[bytes];
+                new Random(bytes).nextBytes(value);
+                producer.send(ProducerRecord.of("kept", null, value)).join();
+                writtenBytes += bytes;
+            }
+        }
+        var segment = segments(mounts.getFirst()).getFirst();
+        long maxSegmentBytes = writtenBytes + 4_096;
+        await("space is preallocated").until(() -> Files.size(segment) > maxSegmentBytes);
+        assertThat(journal).exists();
+        removeBallast(metadataDir(1));
+
+        var changes = new ArrayList<CompletableFuture<CliRunResult>>();
+        await("the journal is removed")
+                .pollInterval(Duration.ofMillis(200))
+                .until(
+                        () -> {
+                            if (changes.stream().allMatch(CompletableFuture::isDone)) {
+                                fill(1, Resource.BYTES);
+                                var line = "topic create t" + changes.size() + " --partitions 300";
+                                changes.add(
+                                        CompletableFuture.supplyAsync(() -> operator.run(line)));
+                            }
+                            return !Files.exists(journal);
+                        });
+        await("the segment is trimmed").until(() -> Files.size(segment) <= maxSegmentBytes);
+
+        free(1);
+        awaitSuspended(1, false);
+        changes.forEach(CompletableFuture::join);
+        write("kept", Duration.ofMinutes(1));
     }
 
     private void start(int nodes) throws IOException {

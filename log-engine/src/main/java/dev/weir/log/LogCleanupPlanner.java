@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 
 /// Decides when a partition's old segments are deleted or compacted. [SegmentedLog] then changes
 /// the segment list.
@@ -128,12 +129,17 @@ final class LogCleanupPlanner {
 
     /// Seals the active segment if it is overdue for compaction, and returns whether it did.
     boolean sealIfOverdue(long nowMs) {
+        return sealIf(active -> isOverdue(active, nowMs));
+    }
+
+    /// Seals the active segment if it has batches and is due, and returns whether it did.
+    boolean sealIf(Predicate<LogSegment> isDue) {
         var active = log.segments().last().orElse(null);
         if (active == null
                 || active.isSealed()
                 || active.sizeBytes() == 0
                 || !lifecycle.isWritable()
-                || !isOverdue(active, nowMs)
+                || !isDue.test(active)
                 || !log.mayRoll()) {
             return false;
         }

@@ -448,6 +448,14 @@ public final class PartitionLog implements AutoCloseable {
         return cleaner.sealIfOverdue(nowMs);
     }
 
+    /// Seals the active segment if that frees preallocated space, which happens in the background.
+    /// The next append starts a new segment.
+    ///
+    /// @return whether it was sealed; the log then needs a flush
+    public boolean sealToFreeSpace() {
+        return cleaner.sealIf(LogSegment::hasUnusedSpace);
+    }
+
     /// Begins a compaction if the topic is compacted and either half of the compactable bytes are
     /// dirty or `max.compaction.lag.ms` has passed. Performs no I/O.
     ///

@@ -548,6 +548,17 @@ class JournalTest {
     }
 
     @Test
+    void releaseRemovesTheFileAndLosesNoRecord() {
+        startWithFrames(3);
+
+        directory.journal().release();
+
+        assertThat(disk.exists(JOURNAL)).isFalse();
+        assertRecoversCompletely(4);
+        assertThat(appendAndFlush(logs)).as("flushes that the new journal refused").isZero();
+    }
+
+    @Test
     void checkOfAnIntactJournalFlushesNothing() {
         startWithFrames(3);
         flushedFiles.clear();

@@ -26,7 +26,7 @@ import java.util.function.LongSupplier;
 /// frees the space of the copies.
 ///
 /// The journal never waits for space. It refuses entries instead, and their logs flush their own
-/// files. Its file exists from the first write until [#remove], or until [#replaceIfLost] finds
+/// files. Its file exists from the first write until [#remove] or [#release], or until [#replaceIfLost] finds
 /// that another process has damaged it. No entry counts as durable unless the file still had its
 /// name after the flush.
 ///
@@ -60,7 +60,7 @@ public final class Journal {
     /// Whether an entry has been refused for lack of space since [#durableCheckpoint] was written.
     private volatile boolean isFull;
 
-    /// Whether entries are refused until [#replaceIfLost] has removed a damaged journal.
+    /// Whether entries are refused until a damaged or released journal has been removed.
     private volatile boolean isRetired;
 
     private final ReentrantLock writeLock = new ReentrantLock();
@@ -319,6 +319,22 @@ public final class Journal {
             }
         } catch (LogException.DiskFullException | LogException.ResourcesExhaustedException e) {
             LOG.debug("The check of the journal of {} is repeated later", directory, e);
+        } finally {
+            checkpointLock.unlock();
+        }
+    }
+
+    /// Frees the journal's disk space: flushes all journaled segments and removes its files. A
+    /// later write creates a new journal if there is space. Blocks on disk I/O.
+    ///
+    /// @throws LogException.DiskFailedException if the disk has failed
+    public void release() {
+        checkpointLock.lock();
+        try {
+            if (file != null) {
+                retire();
+                replaceIfLost();
+            }
         } finally {
             checkpointLock.unlock();
         }

@@ -386,6 +386,12 @@ public final class LogSegment {
         current.afterWrite(bytes, newSize, unflushedBytes() > maxJournalEntryBytes());
     }
 
+    /// Returns whether [#seal] would free preallocated space.
+    public boolean hasUnusedSpace() {
+        var current = preallocator;
+        return !sealed && current != null && current.allocatedBytes() > sizeBytes;
+    }
+
     /// Seals the segment, so that it accepts no more appends. Unused preallocated space is trimmed
     /// in the background.
     ///

@@ -10,16 +10,17 @@ import java.nio.file.Path;
 
 /// Sizes the ballast of a metadata directory, and releases it for the writes of Ratis, which cannot
 /// be repeated after a failure (ADR 0047). Thread-safe; the methods block on the disk.
-final class MetadataDiskReserve {
+public final class MetadataDiskReserve {
 
     /// Each term adds a log segment, so this covers more than twenty elections.
     private static final int BALLAST_INODES = 32;
 
-    /// The space that Ratis needs to start or to begin a term: a preallocated log segment and small
-    /// files.
-    private static final long RATIS_BYTES = 2L << 20;
+    /// The free bytes that Ratis needs to start or to begin a term, for a preallocated log segment
+    /// and small files.
+    public static final long RATIS_BYTES = 2L << 20;
 
-    private static final int RATIS_INODES = 4;
+    /// The free inodes that Ratis needs at the same times.
+    public static final int RATIS_INODES = 4;
 
     private MetadataDiskReserve() {}
 

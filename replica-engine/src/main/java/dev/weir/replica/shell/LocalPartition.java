@@ -473,6 +473,13 @@ public final class LocalPartition implements Partition {
         }
     }
 
+    /// Like [#clean], but also frees the preallocated space of the active segment.
+    public void freeSpace() {
+        if (log.logEndOffset() > 0) {
+            mailbox.post(new PartitionMailboxMessage.FreeSpace());
+        }
+    }
+
     /// Like [#clean], but only if the topic sets `max.compaction.lag.ms`. Must be called every few
     /// seconds.
     public void checkCompactionLag() {

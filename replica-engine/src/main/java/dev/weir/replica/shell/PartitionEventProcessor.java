@@ -179,6 +179,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 step(image);
             }
             case PartitionMailboxMessage.Clean _ -> clean();
+            case PartitionMailboxMessage.FreeSpace _ -> freeSpace();
             case PartitionMailboxMessage.LogStartCheckpointed(var written) -> {
                 cleanup.onLogStartCheckpointed(written);
                 resumeCleanup();
@@ -439,6 +440,13 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
             flusher.markNeeded();
         }
         resumeCleanup();
+    }
+
+    private void freeSpace() {
+        if (!closed && !truncation.isInProgress() && log.sealToFreeSpace()) {
+            flusher.markNeeded();
+        }
+        clean();
     }
 
     private void resumeCleanup() {

@@ -40,6 +40,9 @@ sealed interface PartitionMailboxMessage {
     /// Runs retention and compaction.
     record Clean() implements PartitionMailboxMessage {}
 
+    /// Like [Clean], but first frees the preallocated space of the active segment.
+    record FreeSpace() implements PartitionMailboxMessage {}
+
     /// The write of the log start checkpoint has finished, successfully or not.
     record LogStartCheckpointed(LogStartCheckpoint checkpoint) implements PartitionMailboxMessage {}
 

@@ -181,6 +181,11 @@ public final class DataDirectories implements AutoCloseable {
         return directories.stream().flatMap(directory -> directory.origin().stream()).toList();
     }
 
+    /// Makes the directories on full disks free the space that no record needs. Does not block.
+    public void freeSpace() {
+        directories.forEach(DataDirectory::freeSpace);
+    }
+
     /// Returns the orphaned partitions of all open directories.
     public List<OrphanedPartition> orphans() {
         return directories.stream()

@@ -30,6 +30,7 @@ import dev.weir.replica.JournalQueue;
 import dev.weir.replica.clock.ClockMonitor;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
+import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 import dev.weir.replica.shell.PartitionExecutors;
 import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
@@ -423,6 +424,18 @@ public final class DataDirectory implements AutoCloseable {
         } catch (RejectedExecutionException closing) {
             LOG.debug("Skipped a background task because the data directory is closing", closing);
         }
+    }
+
+    /// Frees the space that no record needs, unless the disk has space for records: the journal,
+    /// the preallocated ends of active segments, and expired segments. Does not block.
+    void freeSpace() {
+        runInBackground(
+                () -> {
+                    if (!failed.get() && disk().usableBytes(path()) == 0) {
+                        partitions.openPartitions().forEach(LocalPartition::freeSpace);
+                        directory.journal().release();
+                    }
+                });
     }
 
     /// Returns the state that the node reports when it registers with the controller.
