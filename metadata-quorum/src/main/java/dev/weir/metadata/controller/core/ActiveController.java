@@ -27,6 +27,7 @@ import dev.weir.metadata.image.ApplyResult.Skipped;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
+import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.ReplicasChanged;
@@ -513,18 +514,7 @@ public final class ActiveController {
                 var batch = pending.nextBatch(records, received.command().requestedBy());
                 var encoded = MetadataBatchCodec.encode(batch);
                 if (encoded.length > MetadataBatch.MAX_BYTES) {
-                    var rejection =
-                            new CommandRejection(
-                                    Code.LIMIT_EXCEEDED,
-                                    "the change needs "
-                                            + encoded.length
-                                            + " bytes, which exceeds the maximum size of a metadata"
-                                            + " batch");
-                    reply(
-                            id,
-                            new PendingProposals.DeferredReply.Reject(id, rejection),
-                            pending,
-                            effects);
+                    proposeInParts(received, records, result, term, pending, effects);
                 } else {
                     pending.propose(
                             batch,
@@ -535,6 +525,35 @@ public final class ActiveController {
                 }
             }
         }
+    }
+
+    /// Proposes the records of a command that do not fit one batch, or rejects the command if it
+    /// must be atomic.
+    private void proposeInParts(
+            CommandReceived received,
+            List<MetadataRecord> records,
+            CommandResult result,
+            long term,
+            PendingProposals pending,
+            List<ControllerEffect> effects) {
+        var id = received.commandId();
+        var groups = DecisionSplitter.split(received.command(), records);
+        if (groups.isEmpty()) {
+            var rejection =
+                    new CommandRejection(
+                            Code.LIMIT_EXCEEDED,
+                            "the change needs %d metadata records, which exceed the %d KiB of a batch; create fewer partitions at a time, or change the configuration topic by topic"
+                                    .formatted(records.size(), MetadataBatch.MAX_BYTES >> 10));
+            reply(id, new PendingProposals.DeferredReply.Reject(id, rejection), pending, effects);
+            return;
+        }
+        var author = received.command().requestedBy();
+        for (var group : groups.subList(0, groups.size() - 1)) {
+            propose(group, author, List.of(), term, pending, effects);
+        }
+        var commit = new PendingProposals.DeferredReply.Commit(id, result);
+        propose(groups.getLast(), author, List.of(commit), term, pending, effects);
+        markChanged(records);
     }
 
     /// Responds to a command that proposes no records. The response is based on the pending image,
@@ -593,29 +612,43 @@ public final class ActiveController {
         }
     }
 
-    /// Proposes records that have no author and are known to fit a batch.
-    ///
-    /// @param replies the responses to send when the batch has been applied
+    /// Proposes records that have no author.
     private static void propose(
             List<MetadataRecord> records,
             List<PendingProposals.DeferredReply> replies,
             long term,
             PendingProposals pending,
             List<ControllerEffect> effects) {
-        if (records.isEmpty()) {
-            return;
+        if (!records.isEmpty()) {
+            propose(records, Optional.empty(), replies, term, pending, effects);
         }
-        var batch = pending.nextBatch(records, Optional.empty());
+    }
+
+    /// Proposes records in their order, in as many batches as their size requires. The metadata
+    /// must therefore be valid after any of them. All batches are proposed at once, so that no
+    /// other decision comes between them, even if that exceeds the limits on proposals in flight.
+    ///
+    /// @param replies the responses to send when the last batch has been applied
+    private static void propose(
+            List<MetadataRecord> records,
+            Optional<MetadataChangeAuthor> author,
+            List<PendingProposals.DeferredReply> replies,
+            long term,
+            PendingProposals pending,
+            List<ControllerEffect> effects) {
+        var batch = pending.nextBatch(records, author);
         var encoded = MetadataBatchCodec.encode(batch);
-        if (encoded.length > MetadataBatch.MAX_BYTES) {
+        if (encoded.length <= MetadataBatch.MAX_BYTES) {
+            pending.propose(batch, encoded.length, replies);
+            effects.add(new Propose(term, batch, encoded));
+        } else if (records.size() > 1) {
+            int half = records.size() / 2;
+            propose(records.subList(0, half), author, List.of(), term, pending, effects);
+            propose(records.subList(half, records.size()), author, replies, term, pending, effects);
+        } else {
             throw new IllegalStateException(
-                    records.size()
-                            + " records need "
-                            + encoded.length
-                            + " bytes, which exceeds the maximum size of a metadata batch");
+                    "a record of " + encoded.length + " bytes does not fit a metadata batch");
         }
-        pending.propose(batch, encoded.length, replies);
-        effects.add(new Propose(term, batch, encoded));
     }
 
     private DecisionContext context(PendingProposals pending) {

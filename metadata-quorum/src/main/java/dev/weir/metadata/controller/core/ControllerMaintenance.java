@@ -21,8 +21,8 @@ import java.util.SortedSet;
 /// The work can resume after any batch, so a controller failover in between is safe.
 final class ControllerMaintenance {
 
-    /// The maximum number of records per batch. At about 60 bytes each, this is well below
-    /// [dev.weir.metadata.record.MetadataBatch#MAX_BYTES].
+    /// The maximum number of records per decision. With an ordinary replication factor, they fit
+    /// one batch; otherwise [ActiveController] divides them.
     static final int MAX_RECORDS = 4_000;
 
     private ControllerMaintenance() {}

@@ -28,7 +28,7 @@ import java.util.UUID;
 /// Handles [RegisterBroker]: registers a new broker process in place of the previous one with the
 /// same node id, and updates the partitions that have a replica on it.
 ///
-/// All of the following happens in one metadata batch:
+/// All of the following happens in one metadata batch, unless [DecisionSplitter] must divide it:
 ///
 /// - Every partition that the node led gets a new leader epoch, which fences the old process.
 /// - A replica leaves the ISR and ELR if its log directory is missing (KIP-858).
