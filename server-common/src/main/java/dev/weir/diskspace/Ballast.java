@@ -27,7 +27,8 @@ public final class Ballast {
 
     static final int STEP_BYTES = 128 << 10;
 
-    /// What [#refill] leaves free, so that it never takes back what was released for a write.
+    /// The free space that [#refill] leaves, so that it never takes back the space that was released
+    /// for a write.
     private static final long REFILL_MARGIN_BYTES = 16L << 20;
 
     private static final int REFILL_MARGIN_INODES = 32;
