@@ -459,7 +459,13 @@ public final class BrokerNode implements AutoCloseable {
             DirectoryOriginCheck origins, EventLoops loops, PeerSecurity peers) {
         var metadata =
                 new NodeMetadataAccess(
-                        config, origins.latestPosition(), () -> assignedOffset.offset() > 0, loops, peers, metrics.registry(), halt);
+                        config,
+                        origins.latestPosition(),
+                        () -> assignedOffset.offset() > 0,
+                        loops,
+                        peers,
+                        metrics.registry(),
+                        halt);
         shutdown.add(Component.METADATA, metadata::close);
         shutdown.add(Component.LEADERSHIP, metadata::transferLeadership);
         problems.addSource(metadata::divergence);

@@ -184,7 +184,8 @@ final class QuorumRoleManager implements QuorumRoleAdmin, AutoCloseable {
         replacer.enable(voterChanges);
     }
 
-    /// Sets the task that runs every few seconds while the voter stays suspended. It must not block.
+    /// Sets the task that runs every few seconds while the voter stays suspended. It must not
+    /// block.
     void setSpaceReclaimer(Runnable reclaimer) {
         spaceReclaimer = reclaimer;
     }

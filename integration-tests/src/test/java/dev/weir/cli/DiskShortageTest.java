@@ -40,6 +40,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Tests nodes whose disks another program fills (ADR 0047). Each node has a small tmpfs, so the
 /// tests need root. Closing the cluster fails if a node has asked to halt.
@@ -211,7 +212,7 @@ class DiskShortageTest {
         awaitSuspended(1, true);
         awaitSuspended(2, true);
         CliRunResult.await(
-                () -> operator.run("cluster health"),
+                () -> operator.run("explain cluster"),
                 out ->
                         out.replaceAll("\\s+", " ")
                                 .contains(" MiB on the disk at " + metadataDir(1)));
@@ -231,21 +232,28 @@ class DiskShortageTest {
         start(1);
         cluster.createTopic("kept", 1);
         var journal = operator.dataDir(1).resolve(JournalFile.NAME);
-        long writtenBytes = 0;
+        // Small appends use the journal, and large ones make the log preallocate.
+        await("the journal exists")
+                .until(
+                        () -> {
+                            write("kept", Duration.ofMinutes(1));
+                            return Files.exists(journal);
+                        });
+        var segment = segments(mounts.getFirst()).getFirst();
+        var value = new byte[200_000];
+        new Random(1).nextBytes(value);
+        var maxSegmentBytes = new AtomicLong(4_096);
         try (var client = WeirClient.connect(cluster.bootstrap());
                 var producer = client.producer(ProducerConfig.DEFAULT)) {
-            // Small appends use the journal, and large ones make the log preallocate.
-            for (int bytes : List.of(1, 1, 1, 200_000, 200_000, 200_000, 200_000)) {
-                var value = new byte[bytes];
-                new Random(bytes).nextBytes(value);
-                producer.send(ProducerRecord.of("kept", null, value)).join();
-                writtenBytes += bytes;
-            }
+            Await.repeatUntil(
+                    "space is preallocated",
+                    Await.TIMEOUT,
+                    () -> segment.toFile().length() > maxSegmentBytes.get(),
+                    () -> {
+                        producer.send(ProducerRecord.of("kept", null, value)).join();
+                        maxSegmentBytes.addAndGet(value.length + 200);
+                    });
         }
-        var segment = segments(mounts.getFirst()).getFirst();
-        long maxSegmentBytes = writtenBytes + 4_096;
-        await("space is preallocated").until(() -> Files.size(segment) > maxSegmentBytes);
-        assertThat(journal).exists();
         removeBallast(metadataDir(1));
 
         var changes = new ArrayList<CompletableFuture<CliRunResult>>();
@@ -261,7 +269,7 @@ class DiskShortageTest {
                             }
                             return !Files.exists(journal);
                         });
-        await("the segment is trimmed").until(() -> Files.size(segment) <= maxSegmentBytes);
+        await("the segment is trimmed").until(() -> Files.size(segment) <= maxSegmentBytes.get());
 
         free(1);
         awaitSuspended(1, false);

@@ -117,6 +117,7 @@ class MetadataArchitectureTest {
                 IDENTITY,
                 RECORDS,
                 IMAGE,
+                "dev.weir.diskspace",
                 "java.io",
                 "java.nio..");
     }

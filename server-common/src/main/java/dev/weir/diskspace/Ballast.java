@@ -27,8 +27,8 @@ public final class Ballast {
 
     static final int STEP_BYTES = 128 << 10;
 
-    /// The free space that [#refill] leaves, so that it never takes back the space that was released
-    /// for a write.
+    /// The free space that [#refill] leaves, so that it never takes back the space that was
+    /// released for a write.
     private static final long REFILL_MARGIN_BYTES = 16L << 20;
 
     private static final int REFILL_MARGIN_INODES = 32;
@@ -50,7 +50,8 @@ public final class Ballast {
     }
 
     /// Runs `write`. After each failure for [lack of space][DiskShortage], releases one step and
-    /// runs it again, so it must be repeatable. If it flushes, it must repeat its writes too. Throws its last failure if no ballast remains.
+    /// runs it again, so it must be repeatable. If it flushes, it must repeat its writes too.
+    /// Throws its last failure if no ballast remains.
     public <T> T call(Supplier<T> write) {
         while (true) {
             try {

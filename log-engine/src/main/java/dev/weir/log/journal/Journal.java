@@ -26,9 +26,9 @@ import java.util.function.LongSupplier;
 /// frees the space of the copies.
 ///
 /// The journal never waits for space. It refuses entries instead, and their logs flush their own
-/// files. Its file exists from the first write until [#remove] or [#release], or until [#replaceIfLost] finds
-/// that another process has damaged it. No entry counts as durable unless the file still had its
-/// name after the flush.
+/// files. Its file exists from the first write until [#remove] or [#release], or until
+/// [#replaceIfLost] finds that another process has damaged it. No entry counts as durable unless
+/// the file still had its name after the flush.
 ///
 /// Thread-safe. A write and a checkpoint can run at the same time.
 public final class Journal {

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -23,7 +24,7 @@ class BallastDiskTest {
     @TempDir private Path directory;
 
     private final ArrayDeque<IOException> flushErrors = new ArrayDeque<>();
-    private Disk disk;
+    private Disk ballastDisk;
 
     @BeforeEach
     void createDisk() {
@@ -31,14 +32,24 @@ class BallastDiskTest {
                 new ForwardingDisk(new RealDisk()) {
                     @Override
                     public DiskFile create(Path path) {
-                        return failing(super.create(path));
+                        return failing(disk.create(path));
                     }
                 };
-        disk = new BallastDisk(failing, directory, List.of(".log"), ".sidecar");
+        ballastDisk = new BallastDisk(failing, directory, List.of(".log"), ".sidecar");
     }
 
     private DiskFile failing(DiskFile real) {
         return new ForwardingDiskFile(real) {
+            @Override
+            public void allocate(long fromBytes, long toBytes) {
+                real.allocate(fromBytes, toBytes);
+            }
+
+            @Override
+            public void write(long position, ByteBuffer... sources) {
+                real.write(position, sources);
+            }
+
             @Override
             public void flush() {
                 if (!flushErrors.isEmpty()) {
@@ -50,14 +61,17 @@ class BallastDiskTest {
 
     @Test
     void stateFileKeepsItsContentsIfTheFlushOfTheNextVersionLacksSpace() {
-        CheckpointFile.replace(disk, directory, "state", new byte[] {1});
+        CheckpointFile.replace(ballastDisk, directory, "state", new byte[] {1});
         flushErrors.add(DiskShortage.error());
 
-        assertThatThrownBy(() -> CheckpointFile.replace(disk, directory, "state", new byte[] {2}))
+        assertThatThrownBy(
+                        () ->
+                                CheckpointFile.replace(
+                                        ballastDisk, directory, "state", new byte[] {2}))
                 .isInstanceOf(LogException.DiskFullException.class);
 
         assertThat(directory.resolve("state")).hasBinaryContent(new byte[] {1});
-        CheckpointFile.replace(disk, directory, "state", new byte[] {3});
+        CheckpointFile.replace(ballastDisk, directory, "state", new byte[] {3});
         assertThat(directory.resolve("state")).hasBinaryContent(new byte[] {3});
     }
 
@@ -65,7 +79,7 @@ class BallastDiskTest {
     void temporaryFileIsNeverDurableAfterAFailedFlush() {
         flushErrors.add(DiskShortage.error());
 
-        try (var file = disk.create(directory.resolve("state.tmp"))) {
+        try (var file = ballastDisk.create(directory.resolve("state.tmp"))) {
             assertThatThrownBy(file::flush).isInstanceOf(LogException.DiskFullException.class);
             assertThatThrownBy(file::flush).isInstanceOf(LogException.DiskFullException.class);
         }
@@ -80,7 +94,7 @@ class BallastDiskTest {
 
     private void assertDiskFailure(String name, IOException error) {
         flushErrors.add(error);
-        try (var file = disk.create(directory.resolve(name))) {
+        try (var file = ballastDisk.create(directory.resolve(name))) {
             assertThatThrownBy(file::flush).isInstanceOf(LogException.DiskFailedException.class);
         }
     }

@@ -41,7 +41,7 @@ class LargeDecisionTest {
     void registrationWithATornJournalComesAfterAllItsPartitionChanges() {
         start(5);
 
-        long command = log.submit(registerWithTornJournal());
+        long command = register();
 
         assertThat(log.proposed).hasSizeGreaterThan(2);
         while (!isRegistered()) {
@@ -55,7 +55,7 @@ class LargeDecisionTest {
     @Test
     void registrationThatAFailoverHasInterruptedIsCompletedByItsRetry() {
         start(5);
-        log.submit(registerWithTornJournal());
+        register();
         log.commit();
         log.proposed.clear();
         becomeLeader();
@@ -63,7 +63,7 @@ class LargeDecisionTest {
         assertThat(partitions().stream().filter(LargeDecisionTest::distrustsNode).count())
                 .isBetween(1L, partitions().size() - 1L);
 
-        long retry = log.submit(registerWithTornJournal());
+        long retry = register();
         log.commitAll();
 
         assertThat(log.reply(retry)).containsInstanceOf(Committed.class);
@@ -90,7 +90,7 @@ class LargeDecisionTest {
     void topicThatDoesNotFitABatchIsNotCreatedInPart() {
         start(20, 1);
 
-        long command = log.submit(ControllerFixtures.createTopic("wide", 2_000, 20));
+        long command = log.submit(ControllerFixtures.createTopic("wide", 2_000, 19));
 
         assertThat(log.proposed).isEmpty();
         assertThat(log.reply(command).orElseThrow().toString()).contains("fewer partitions");
@@ -133,6 +133,16 @@ class LargeDecisionTest {
             log.handle(new ControllerEvent.StreamOpened(node, incarnation(node)));
         }
         log.commitAll();
+    }
+
+    /// Submits the registration, and reports that the previous process no longer listens.
+    private long register() {
+        long command = log.submit(registerWithTornJournal());
+        if (log.effects.getLast() instanceof ControllerEffect.Identify(var probeId, _)) {
+            log.handle(
+                    new ControllerEvent.IdentifyFinished(probeId, new IdentityProbeResult.None()));
+        }
+        return command;
     }
 
     private static RegisterBroker registerWithTornJournal() {
