@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.common.RecoveredLeaderEpochs;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.List;
@@ -132,6 +134,15 @@ public final class ReplicaStateMachine {
     /// Returns [PartitionAssignment#uncleanEpoch] of the applied metadata.
     public int uncleanEpoch() {
         return committed.uncleanEpoch();
+    }
+
+    /// Returns the epoch from which every leader is known to have had all committed records. A
+    /// quorum recovery limits it like an unclean election, because the recovered ISR may be
+    /// outdated.
+    public int firstCompleteEpoch() {
+        return Math.max(
+                committed.uncleanEpoch(),
+                RecoveredLeaderEpochs.firstSinceRecovery(committed.leaderEpoch()));
     }
 
     /// Returns whether the applied metadata has this replica in the ISR or the ELR.

@@ -388,7 +388,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                     truncation.truncate(
                             offset,
                             replica.view().highWatermark(),
-                            replica.uncleanEpoch(),
+                            replica.firstCompleteEpoch(),
                             wallMs());
                 }
                 case ReplicaEffect.ResetTo(var reset) -> {

@@ -30,6 +30,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -342,7 +343,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
                             "Restarting the copy of a compacted partition, because node {} is now"
                                     + " its leader",
                             next.assignment().leaderId());
-            unassign(id, OptionalInt.of(next.assignment().uncleanEpoch()));
+            var uncleanEpoch = OptionalInt.of(next.assignment().uncleanEpoch());
+            unassign(id, nowMs -> RecordDisposer.removeReplica(directory, id, uncleanEpoch, nowMs));
         }
         var last = assigned.put(id, next);
         if (last != null) {

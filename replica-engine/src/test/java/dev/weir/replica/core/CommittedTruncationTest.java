@@ -9,6 +9,7 @@ import static dev.weir.replica.core.ReplicaHarness.incarnation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.epoch.LeaderEpochHistory.Entry;
 
@@ -121,6 +122,17 @@ class CommittedTruncationTest {
         follower.receive(OTHER, new ReplicaMessage.Diverged(follow(5, 0), 5, 3, 7, true));
 
         truncateTo(7);
+    }
+
+    @Test
+    void leaderAfterAQuorumRecoveryIsNoEvidenceAgainstEarlierRecords() {
+        follow(5, 2);
+        assertThat(follower.replica.firstCompleteEpoch()).isEqualTo(2);
+
+        follow(5 + RecoveredLeaderEpochs.SKIPPED, 2);
+
+        assertThat(follower.replica.firstCompleteEpoch())
+                .isBetween(1_000, RecoveredLeaderEpochs.SKIPPED);
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.image.BrokersImage;
@@ -25,9 +26,6 @@ import java.util.UUID;
 /// have acted on them. The result reuses no leader epoch, producer id, registration number or
 /// metadata offset of those changes.
 public final class RecoveredImage {
-    /// Far more leader changes of one partition than a surviving voter can have missed.
-    private static final int SKIPPED_LEADER_EPOCHS = 1_000_000;
-
     private static final long SKIPPED_PRODUCER_IDS = 1_000_000_000_000L;
 
     /// How many times as much is skipped after a rollback. A copy can be far older than a surviving
@@ -69,7 +67,7 @@ public final class RecoveredImage {
         for (var topic : last.topics().all()) {
             for (int index = 0; index < topic.partitions().size(); index++) {
                 var state = topic.partitions().get(index);
-                var next = withoutLeader(state, factor * SKIPPED_LEADER_EPOCHS);
+                var next = withoutLeader(state, factor * RecoveredLeaderEpochs.SKIPPED);
                 if (isRolledBack && state.replicas().size() > 1) {
                     next = withAllRecovering(next);
                 }

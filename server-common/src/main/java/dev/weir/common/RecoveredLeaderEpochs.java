@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.common;
+
+/// The gap that a quorum recovery leaves in the leader epochs of every partition (ADR 0032).
+public final class RecoveredLeaderEpochs {
+
+    /// The minimum size of the gap: far more leader changes than a surviving voter can have missed.
+    public static final int SKIPPED = 1_000_000;
+
+    private RecoveredLeaderEpochs() {}
+
+    /// Returns an epoch that is above all epochs from before a recovery that preceded
+    /// `leaderEpoch`, including those that only the lost metadata had. It is 0 for a low
+    /// `leaderEpoch`.
+    public static int firstSinceRecovery(int leaderEpoch) {
+        return Math.max(0, leaderEpoch - SKIPPED / 2);
+    }
+}
