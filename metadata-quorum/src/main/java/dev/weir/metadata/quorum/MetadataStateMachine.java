@@ -84,9 +84,15 @@ final class MetadataStateMachine extends BaseStateMachine {
     }
 
     /// Prepares for installing the leader's snapshot. Ratis requires exactly these lifecycle
-    /// transitions.
+    /// transitions. If this method throws, Ratis keeps the previous snapshots and the log.
     @Override
     public void pause() {
+        try {
+            SnapshotInstallation.flushReceivedFiles(directory);
+        } catch (RuntimeException e) {
+            haltOn(e, "cannot store the metadata snapshot that the leader sent");
+            throw e;
+        }
         awaitLogFlushed();
         getLifeCycle().transition(LifeCycle.State.PAUSING);
         getLifeCycle().transition(LifeCycle.State.PAUSED);
@@ -113,6 +119,7 @@ final class MetadataStateMachine extends BaseStateMachine {
     @Override
     public void reinitialize() throws IOException {
         try {
+            SnapshotInstallation.flushRenames(directory);
             load();
         } catch (IOException | RuntimeException e) {
             haltOn(e, "cannot load the metadata snapshot that the leader sent");

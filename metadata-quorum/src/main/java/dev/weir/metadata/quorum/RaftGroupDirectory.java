@@ -77,7 +77,8 @@ final class RaftGroupDirectory {
         AtomicFile.syncParent(target);
     }
 
-    /// Validates the Raft storage, and quarantines the voters file if it is corrupt.
+    /// Validates the Raft storage, undoes an interrupted installation of a snapshot, and
+    /// quarantines the voters file if it is corrupt.
     ///
     /// @throws QuorumException.WipedDirectory if the storage, or its term and vote, are missing
     /// @throws QuorumException.Corrupt if the term and vote are corrupt
@@ -101,6 +102,7 @@ final class RaftGroupDirectory {
             throw new QuorumException.Io(raftPath, "list", e);
         }
         RaftVoteFile.check(directory);
+        SnapshotInstallation.undoIfInterrupted(directory);
         quarantineIfCorrupt(votersFile(directory));
     }
 

@@ -10,8 +10,8 @@ import java.time.Duration;
 
 /// Stops the Ratis server with a timeout.
 ///
-/// Ratis waits indefinitely for its apply thread, which never exits if applying an entry fails
-/// during shutdown. Without the timeout, the process would hang.
+/// Ratis waits indefinitely for its apply thread, which may hang on the disk. Without the timeout,
+/// the process would hang as well.
 final class RaftServerShutdown {
 
     private static final Logger LOG = LoggerFactory.getLogger(RaftServerShutdown.class);
@@ -45,6 +45,26 @@ final class RaftServerShutdown {
             Thread.currentThread().interrupt();
         }
         return false;
+    }
+
+    /// Like [#stop(Closeable, Duration)], for a server that has started. Also ends its apply thread
+    /// if that fails, even after the timeout.
+    static void stop(Closeable server, RatisApplyThread applyThread, Duration timeout) {
+        stop(() -> closeAndAwait(server, applyThread), timeout);
+    }
+
+    private static void closeAndAwait(Closeable server, RatisApplyThread applyThread) {
+        var closing =
+                Thread.ofPlatform()
+                        .daemon()
+                        .name("weir-quorum-close")
+                        .start(() -> closeQuietly(server));
+        try {
+            applyThread.awaitEnd();
+            closing.join();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private static void closeQuietly(Closeable server) {

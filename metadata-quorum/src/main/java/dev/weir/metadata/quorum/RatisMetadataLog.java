@@ -72,6 +72,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     private final RaftServer server;
     private final RaftServer.Division division;
     private final MetadataStateMachine stateMachine;
+    private final RatisApplyThread applyThread;
     private final RaftGroupId groupId;
     private final AdaptiveElectionTimeouts timeouts;
 
@@ -91,6 +92,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         this.division = server.getDivision(groupId);
         this.timeouts = AdaptiveElectionTimeouts.install(division);
         this.stateMachine = stateMachine;
+        this.applyThread = new RatisApplyThread(division);
         this.groupId = groupId;
         this.port = port;
     }
@@ -622,7 +624,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         transferLeadership();
         isClosed = true;
         stateMachine.markClosing();
-        RaftServerShutdown.stop(server, timeout);
+        RaftServerShutdown.stop(server, applyThread, timeout);
     }
 
     /// Describes a startup failure. It checks the log first, in order to name a corrupt file and

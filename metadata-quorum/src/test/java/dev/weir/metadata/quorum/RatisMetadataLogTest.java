@@ -20,9 +20,15 @@ import dev.weir.metadata.quorum.peer.VoterConnections;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
+
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.util.ExitUtils;
+import org.apache.ratis.util.FileUtils;
+import org.apache.ratis.util.LifeCycle;
+import org.apache.ratis.util.StringUtils;
 import org.apache.ratis.util.TimeDuration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,8 +44,10 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -51,7 +59,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 import javax.net.ssl.SSLContext;
@@ -208,13 +218,11 @@ class RatisMetadataLogTest {
                 _ -> diskResponds.completeOnTimeout(true, 500, TimeUnit.MILLISECONDS));
         var listener = new RecordingLogListener();
         var log = start(joining(), listener);
-        var snapshot = new ByteArrayOutputStream();
-        new RecordingLogListener().writeSnapshot(snapshot);
 
         try (var leader = new ScriptedLeader("1-" + UUID.randomUUID(), 1, identity, log.port())) {
             var replies = IntStream.range(0, 200).mapToObj(i -> leader.append(i, "a", -1)).toList();
             await("the entries are accepted").until(() -> accepted.get() == replies.size());
-            var installed = get(leader.installSnapshot(1_000, snapshot.toByteArray()));
+            var installed = get(leader.installSnapshot(1_000, emptySnapshot()));
             diskResponds.complete(true);
 
             assertThat(installed.getServerReply().getSuccess()).isTrue();
@@ -224,6 +232,127 @@ class RatisMetadataLogTest {
         } finally {
             diskResponds.complete(true);
         }
+    }
+
+    /// The flight recorder reports each flush with the path that the file had at that time. The
+    /// empty path is the group's directory, which holds the renames.
+    @Test
+    void flushesReceivedSnapshotBeforeItReplacesTheLog() throws IOException {
+        var identity = MetadataDirectory.identityOf(directory);
+        var group = RaftGroupDirectory.groupPath(directory, identity);
+        var listener = new RecordingLogListener();
+        var log = start(joining(), listener);
+        var events = temporary.resolve("flushes.jfr");
+
+        try (var leader = new ScriptedLeader("1-" + UUID.randomUUID(), 1, identity, log.port());
+                var recording = new Recording()) {
+            recording.enable("jdk.FileForce").withoutThreshold().withoutStackTrace();
+            recording.start();
+            get(leader.installSnapshot(1_000, emptySnapshot()));
+            await("the snapshot is loaded").until(() -> listener.events().contains("restored"));
+            recording.stop();
+            recording.dump(events);
+        }
+
+        var flushed =
+                RecordingFile.readAllEvents(events).stream()
+                        .filter(event -> event.getEventType().getName().equals("jdk.FileForce"))
+                        .map(event -> Path.of(String.valueOf(event.getString("path"))))
+                        .filter(path -> path.startsWith(group))
+                        .map(path -> group.relativize(path).toString())
+                        .map(path -> path.replaceAll("snapshot-[^/]+", "received"));
+        assertThat(flushed).contains("tmp/received/snapshot.1_1000", "tmp/received", "");
+    }
+
+    @Test
+    void keepsItsLogWhenReceivedSnapshotCannotBeFlushed() throws IOException {
+        var identity = MetadataDirectory.identityOf(directory);
+        var log = start(joining(), new RecordingLogListener());
+        var received = RaftGroupDirectory.groupPath(directory, identity).resolve("tmp");
+        Files.createSymbolicLink(
+                Files.createDirectories(received).resolve("file"), temporary.resolve("no/file"));
+
+        try (var leader = new ScriptedLeader("1-" + UUID.randomUUID(), 1, identity, log.port())) {
+            get(leader.append(0, "a", -1));
+            var reply = leader.installSnapshot(1_000, emptySnapshot());
+
+            await("the leader has a response").until(reply::isDone);
+            assertThat(reply).isCompletedExceptionally();
+        }
+        assertThat(halts.reasons()).singleElement().asString().contains("cannot store");
+        assertThat(log.lastIndex()).isZero();
+    }
+
+    @Test
+    void restoresItsSnapshotsAfterCrashBetweenTheRenamesOfAnInstallation() throws IOException {
+        var log = startLeader(config(directory), new RecordingLogListener());
+        var _ = proposeAll(log, "a");
+        assertThat(log.snapshot()).isTrue();
+        var copy = copyWhileRunning();
+        var group = RaftGroupDirectory.groupPath(copy, MetadataDirectory.identityOf(copy));
+        FileUtils.move(group.resolve("sm").toFile(), ".tmp" + StringUtils.currentDateTime());
+        log.close();
+
+        var listener = new RecordingLogListener();
+        var _ = startLeader(config(copy), listener);
+
+        assertThat(listener.events()).startsWith("restored");
+        assertThat(listener.texts()).containsExactly("a");
+    }
+
+    @Test
+    void releasesItsStorageWhenAnEntryFailsDuringTheClose() throws IOException {
+        var listener = new RecordingLogListener();
+        var log = startLeader(config(directory), listener);
+        var applyThread = new CompletableFuture<Thread>();
+        var resumed = new CompletableFuture<Boolean>();
+        listener.beforeApply(
+                () -> {
+                    applyThread.complete(Thread.currentThread());
+                    resumed.join();
+                });
+        var _ = log.propose(RecordingLogListener.bytes("boom"));
+        var failing = get(applyThread);
+        var closed = CompletableFuture.runAsync(log::close, Thread::startVirtualThread);
+        try {
+            await("Ratis waits for the apply thread").until(() -> isJoiningApplyThread(log));
+        } finally {
+            resumed.complete(true);
+        }
+
+        get(closed);
+
+        assertThat(failing.isAlive()).isFalse();
+        assertThat(log.division().getInfo().getLifeCycleState()).isEqualTo(LifeCycle.State.CLOSED);
+        var group =
+                RaftGroupDirectory.groupPath(directory, MetadataDirectory.identityOf(directory));
+        try (var channel =
+                FileChannel.open(group.resolve("in_use.lock"), StandardOpenOption.WRITE)) {
+            assertThat(channel.tryLock()).isNotNull();
+        }
+    }
+
+    /// Ratis sets the index at which the apply thread must stop just before it joins the thread.
+    private static boolean isJoiningApplyThread(RatisMetadataLog log) {
+        try {
+            var updater =
+                    (Supplier<?>) field(field(log.division(), "state"), "stateMachineUpdater");
+            return ((AtomicReference<?>) field(updater.get(), "stopIndex")).get() != null;
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("Ratis has changed", e);
+        }
+    }
+
+    private static Object field(Object owner, String name) throws ReflectiveOperationException {
+        var field = owner.getClass().getDeclaredField(name);
+        field.setAccessible(true);
+        return field.get(owner);
+    }
+
+    private static byte[] emptySnapshot() throws IOException {
+        var snapshot = new ByteArrayOutputStream();
+        new RecordingLogListener().writeSnapshot(snapshot);
+        return snapshot.toByteArray();
     }
 
     @Test

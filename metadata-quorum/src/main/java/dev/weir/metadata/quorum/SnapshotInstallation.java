@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.quorum;
+
+import dev.weir.metadata.QuorumException;
+import dev.weir.metadata.identity.AtomicFile;
+import dev.weir.metadata.identity.MetadataDirectory;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
+
+/// Makes the installation of a leader's snapshot safe against a crash.
+///
+/// Ratis writes the snapshot into a directory under `tmp/`, renames `sm/` to `sm.tmp<time>/`,
+/// renames the new directory to `sm/`, and then deletes the old snapshots and the log. It flushes
+/// neither the snapshot nor the renames. All methods block on the disk, and throw
+/// [QuorumException.Io] if it fails.
+final class SnapshotInstallation {
+
+    private SnapshotInstallation() {}
+
+    /// Makes the received files and their names durable. Must precede the renames.
+    static void flushReceivedFiles(MetadataDirectory directory) {
+        var received = group(directory).resolve("tmp");
+        try (var paths = Files.walk(received)) {
+            paths.forEach(SnapshotInstallation::flush);
+        } catch (IOException e) {
+            throw new QuorumException.Io(received, "list", e);
+        }
+    }
+
+    private static void flush(Path path) {
+        if (Files.isDirectory(path)) {
+            AtomicFile.syncDirectory(path);
+            return;
+        }
+        try (var channel = FileChannel.open(path, StandardOpenOption.WRITE)) {
+            channel.force(true);
+        } catch (IOException e) {
+            throw new QuorumException.Io(path, "flush", e);
+        }
+    }
+
+    /// Makes the renames durable. Ratis has no hook between them and its deletions, so until this
+    /// call the voter relies on the file system to persist directory changes in their order.
+    static void flushRenames(MetadataDirectory directory) {
+        AtomicFile.syncDirectory(group(directory));
+    }
+
+    /// Restores the previous snapshots of a stopped voter that crashed between the two renames. Its
+    /// log still continues them. Does nothing in any other case.
+    static void undoIfInterrupted(MetadataDirectory directory) {
+        var snapshots = group(directory).resolve("sm");
+        if (Files.exists(snapshots)) {
+            return;
+        }
+        try (var paths = Files.list(group(directory))) {
+            var previous =
+                    paths.filter(path -> String.valueOf(path.getFileName()).startsWith("sm.tmp"))
+                            .max(Comparator.naturalOrder());
+            if (previous.isPresent()) {
+                Files.move(previous.get(), snapshots, StandardCopyOption.ATOMIC_MOVE);
+                flushRenames(directory);
+            }
+        } catch (IOException e) {
+            throw new QuorumException.Io(snapshots, "restore", e);
+        }
+    }
+
+    private static Path group(MetadataDirectory directory) {
+        return RaftGroupDirectory.groupPath(directory.path(), directory.identity());
+    }
+}
