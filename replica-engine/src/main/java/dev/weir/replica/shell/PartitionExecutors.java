@@ -26,18 +26,16 @@ public record PartitionExecutors(
 
     private static final long RETRY_DELAY_MS = 500;
 
+    /// Delays retries with the JVM's shared timer.
+    public static final Executor SHARED_TIMER =
+            CompletableFuture.delayedExecutor(RETRY_DELAY_MS, TimeUnit.MILLISECONDS, Runnable::run);
+
     /// Creates executors that delay retries with the JVM's shared timer.
     public PartitionExecutors(
             Executor workers,
             Executor readers,
             Executor blockingIo,
             CompactionScheduler compactionScheduler) {
-        this(
-                workers,
-                readers,
-                blockingIo,
-                compactionScheduler,
-                CompletableFuture.delayedExecutor(
-                        RETRY_DELAY_MS, TimeUnit.MILLISECONDS, Runnable::run));
+        this(workers, readers, blockingIo, compactionScheduler, SHARED_TIMER);
     }
 }

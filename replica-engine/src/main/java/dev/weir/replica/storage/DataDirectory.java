@@ -40,6 +40,7 @@ import org.slf4j.LoggerFactory;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +53,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -183,7 +185,8 @@ public final class DataDirectory implements AutoCloseable {
                                 threads.workers(),
                                 threads.readers(),
                                 threads.recovery(),
-                                new CompactionScheduler(threads.cleaner())),
+                                new CompactionScheduler(threads.cleaner()),
+                                threads.delayed()),
                         new FlushScheduler(
                                 threads.flushes(),
                                 config.flushThreads(),
@@ -192,7 +195,7 @@ public final class DataDirectory implements AutoCloseable {
                                 new JournalQueue(
                                         threads.flushes(),
                                         this::flushToJournal,
-                                        JournalQueue.Timer.SYSTEM)),
+                                        threads.journalTimer())),
                         ports.partitions(),
                         this::onLogFailure,
                         committedTruncations::increment,
@@ -205,7 +208,7 @@ public final class DataDirectory implements AutoCloseable {
                 new DirectoryPartitionRegistry(
                         directory,
                         context,
-                        threads.recovery(),
+                        threads,
                         highWatermarks.read().orEmpty(),
                         strays,
                         this::onPartitionOpened);
@@ -214,7 +217,8 @@ public final class DataDirectory implements AutoCloseable {
                         partitions::openPartitions,
                         this::onLogFailure,
                         environment.clocks()::monotonicMs,
-                        config.scrubRate());
+                        config.scrubRate(),
+                        threads);
         ticks =
                 new IdleAwarePeriodicTask(
                         threads.timer(),
@@ -352,10 +356,22 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public static DataDirectory open(DataDirectoryConfig config, Environment environment) {
-        checkIdentity(config, environment.disk());
         var threads = StorageExecutors.start(config);
+        return open(config, environment, threads, new SecureRandom()::nextLong);
+    }
+
+    /// Opens a directory with the given threads and randomness, which a deterministic simulation
+    /// replaces. The directory shuts `threads` down when it is closed or fails to open.
+    ///
+    /// @param nonces supplies random numbers for file names and segment identities
+    public static DataDirectory open(
+            DataDirectoryConfig config,
+            Environment environment,
+            StorageExecutors threads,
+            LongSupplier nonces) {
         try {
-            var opened = create(config, environment, threads);
+            checkIdentity(config, environment.disk());
+            var opened = create(config, environment, threads, nonces);
             opened.startTimers(config.retentionCheckMs());
             return opened;
         } catch (RuntimeException e) {
@@ -367,10 +383,10 @@ public final class DataDirectory implements AutoCloseable {
 
     /// Leaves the directory unlocked if it fails, so that it can be repeated.
     private static DataDirectory create(
-            DataDirectoryConfig config, Environment environment, StorageExecutors threads) {
+            DataDirectoryConfig config, Environment environment, StorageExecutors threads, LongSupplier nonces) {
         var logs =
                 LogDirectory.open(
-                        environment.disk(), config.path(), config.budgets(), threads.background());
+                        environment.disk(), config.path(), config.budgets(), threads.background(), nonces);
         try {
             return new DataDirectory(config, environment, threads, logs);
         } catch (RuntimeException e) {

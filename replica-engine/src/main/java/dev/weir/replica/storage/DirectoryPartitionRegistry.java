@@ -150,7 +150,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     DirectoryPartitionRegistry(
             LogDirectory directory,
             PartitionContext context,
-            Executor recovery,
+            StorageExecutors threads,
             Map<TopicIdPartition, Long> highWatermarks,
             StrayPartitionTracker strays,
             Runnable onOpened) {
@@ -162,12 +162,12 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
                         directory,
                         this::startsEmpty,
                         context.onLogFailure());
-        this.recovery = recovery;
+        this.recovery = threads.recovery();
         this.highWatermarks = new ConcurrentHashMap<>(highWatermarks);
         this.strays = strays;
         this.onOpened = onOpened;
         this.quarantine = new QuarantineManager(directory, context);
-        this.repairs = new LogRepairManager(directory, this, quarantine, context);
+        this.repairs = new LogRepairManager(directory, this, quarantine, context, threads.repair());
     }
 
     LogRepairManager repairs() {

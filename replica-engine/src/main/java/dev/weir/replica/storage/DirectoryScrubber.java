@@ -5,7 +5,6 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
 import dev.weir.log.recovery.LogScrubber;
 import dev.weir.mailbox.IdleAwarePeriodicTask;
-import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.mailbox.PeriodicTask;
 import dev.weir.replica.shell.LocalPartition;
 
@@ -19,7 +18,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -59,10 +57,8 @@ public final class DirectoryScrubber implements AutoCloseable {
     private final Consumer<LogException> onLogFailure;
     private final LongSupplier nowMs;
     private final Rate rate;
-    private final ScheduledExecutorService repairThread =
-            Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("scrub-repair"));
-    private final ScheduledExecutorService scanThread =
-            Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("scrub"));
+    private final ScheduledExecutorService repairThread;
+    private final ScheduledExecutorService scanThread;
     private final IdleAwarePeriodicTask repairTask;
     private final ConcurrentHashMap<SegmentKey, ScanState> scanStates = new ConcurrentHashMap<>();
     private final HashMap<TopicIdPartition, Long> retryAtMs = new HashMap<>();
@@ -94,7 +90,10 @@ public final class DirectoryScrubber implements AutoCloseable {
             Supplier<List<LocalPartition>> partitions,
             Consumer<LogException> onLogFailure,
             LongSupplier nowMs,
-            Rate rate) {
+            Rate rate,
+            StorageExecutors threads) {
+        this.repairThread = threads.scrubRepair();
+        this.scanThread = threads.scrub();
         this.partitions = partitions;
         this.onLogFailure = onLogFailure;
         this.nowMs = nowMs;

@@ -52,7 +52,7 @@ final class LogRepairManager implements AutoCloseable {
     private final DirectoryPartitionRegistry partitions;
     private final QuarantineManager quarantine;
     private final PartitionContext context;
-    private final ExecutorService executor = StorageExecutors.elasticPool("repair", 1);
+    private final ExecutorService executor;
     private final Set<LocalPartition> restoring = ConcurrentHashMap.newKeySet();
 
     /// The last scans, oldest first.
@@ -67,7 +67,9 @@ final class LogRepairManager implements AutoCloseable {
             LogDirectory directory,
             DirectoryPartitionRegistry partitions,
             QuarantineManager quarantine,
-            PartitionContext context) {
+            PartitionContext context,
+            ExecutorService executor) {
+        this.executor = executor;
         this.quarantine = quarantine;
         this.directory = directory;
         this.partitions = partitions;

@@ -2,12 +2,15 @@
 package dev.weir.replica.storage;
 
 import dev.weir.mailbox.NamedThreadFactory;
+import dev.weir.replica.JournalQueue;
+import dev.weir.replica.shell.PartitionExecutors;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -31,7 +34,12 @@ import java.util.concurrent.TimeUnit;
 /// @param timer delivers ticks; must not block on the disk
 /// @param checkpoints writes checkpoints; may block on the disk
 /// @param journal flushes the segments whose batches are in the journal
-record StorageExecutors(
+/// @param repair restores and salvages logs; [LogRepairManager] shuts it down
+/// @param scrub scans segments; [DirectoryScrubber] shuts it down
+/// @param scrubRepair repairs corrupt segments; [DirectoryScrubber] shuts it down
+/// @param delayed see [PartitionExecutors#delayed]
+/// @param journalTimer spaces the writes to the journal
+public record StorageExecutors(
         ExecutorService workers,
         ExecutorService readers,
         ExecutorService flushes,
@@ -40,7 +48,12 @@ record StorageExecutors(
         ExecutorService cleaner,
         ScheduledExecutorService timer,
         ScheduledExecutorService checkpoints,
-        ScheduledExecutorService journal) {
+        ScheduledExecutorService journal,
+        ExecutorService repair,
+        ScheduledExecutorService scrub,
+        ScheduledExecutorService scrubRepair,
+        Executor delayed,
+        JournalQueue.Timer journalTimer) {
 
     /// The maximum number of disk reads that may be queued for a reader thread.
     static final int MAX_COLD_READS = 1_024;
@@ -78,7 +91,12 @@ record StorageExecutors(
                 elasticPool("cleaner", 1),
                 Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("tick")),
                 Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("checkpoint")),
-                Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("journal")));
+                Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("journal")),
+                elasticPool("repair", 1),
+                Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("scrub")),
+                Executors.newSingleThreadScheduledExecutor(new NamedThreadFactory("scrub-repair")),
+                PartitionExecutors.SHARED_TIMER,
+                JournalQueue.Timer.SYSTEM);
     }
 
     /// The queue is unbounded, so `afterStop` only sees tasks that arrive after [#stop].
@@ -94,7 +112,7 @@ record StorageExecutors(
                 afterStop);
     }
 
-    static ExecutorService elasticPool(String name, int threads) {
+    private static ExecutorService elasticPool(String name, int threads) {
         var pool = fixed(name, threads, DISCARD);
         pool.allowCoreThreadTimeOut(true);
         return pool;
