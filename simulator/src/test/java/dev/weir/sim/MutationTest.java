@@ -25,8 +25,8 @@ class MutationTest {
     private static final boolean IS_ALL = "all".equals(System.getProperty("sim.mutations"));
     private static final long MAX_SEEDS = IS_ALL ? 10_000 : 200;
 
-    /// The limit for classic groups, voters and the journal, whose seeds are cheap and some of
-    /// whose bugs need rare events.
+    /// The limit for classic groups, voters, the journal and operator mistakes, whose seeds are
+    /// cheap and some of whose bugs need rare events.
     private static final long MAX_CHEAP_SEEDS = 10_000;
 
     /// Some bugs in transactions occur in about one seed of a hundred. They are searched for only
@@ -58,6 +58,7 @@ class MutationTest {
             search.accept(SimulationScenario.VOTERS, VoterMutations.QUICK);
             search.accept(SimulationScenario.TRANSACTIONS, TransactionMutations.QUICK);
             search.accept(SimulationScenario.JOURNAL, JournalMutations.QUICK);
+            search.accept(SimulationScenario.MISTAKES, MistakeMutations.QUICK);
             if (IS_ALL) {
                 search.accept(SimulationScenario.CLUSTER, ClusterMutations.RARE);
 
@@ -93,7 +94,8 @@ class MutationTest {
             boolean isCheap =
                     scenario == SimulationScenario.CLASSIC
                             || scenario == SimulationScenario.VOTERS
-                            || scenario == SimulationScenario.JOURNAL;
+                            || scenario == SimulationScenario.JOURNAL
+                            || scenario == SimulationScenario.MISTAKES;
             long maxSeeds =
                     isCheap
                             ? MAX_CHEAP_SEEDS

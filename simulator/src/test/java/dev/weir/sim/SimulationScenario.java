@@ -22,7 +22,9 @@ enum SimulationScenario {
     /// Transactions on real coordinators, partitions and logs: [TransactionSimulation].
     TRANSACTIONS,
     /// The logs of one data directory and their journal: [JournalSimulation].
-    JOURNAL;
+    JOURNAL,
+    /// Sequences of operator mistakes and recoveries: [MistakeSimulation].
+    MISTAKES;
 
     /// Runs a seed to its end or to the first invariant violation.
     SimulationResult run(long seed, boolean isTracing) {
@@ -35,6 +37,7 @@ enum SimulationScenario {
             case VOTERS -> VoterSimulation.run(seed, isTracing);
             case TRANSACTIONS -> TransactionSimulation.run(seed, isTracing);
             case JOURNAL -> JournalSimulation.run(seed, isTracing);
+            case MISTAKES -> MistakeSimulation.run(seed, isTracing);
         };
     }
 
@@ -54,6 +57,7 @@ enum SimulationScenario {
             case VOTERS -> new VoterCounters();
             case TRANSACTIONS -> new TransactionCounters();
             case JOURNAL -> new JournalCounters();
+            case MISTAKES -> new MistakeCounters();
         };
     }
 
@@ -61,7 +65,7 @@ enum SimulationScenario {
     String command(long seed) {
         return switch (this) {
             case CLUSTER -> "./weir-sim " + seed;
-            case GROUPS, CLASSIC, FORWARDING, SEARCHES, VOTERS, TRANSACTIONS, JOURNAL ->
+            case GROUPS, CLASSIC, FORWARDING, SEARCHES, VOTERS, TRANSACTIONS, JOURNAL, MISTAKES ->
                     "./weir-sim " + argument() + " " + seed;
         };
     }

@@ -70,6 +70,12 @@ class SimulatorTest {
         assertInvariantsHold(SimulationScenario.JOURNAL, 100);
     }
 
+    @Test
+    @Timeout(value = 1, unit = TimeUnit.HOURS)
+    void operatorMistakesDestroyNoLastCopyInEverySeed() {
+        assertInvariantsHold(SimulationScenario.MISTAKES, 30);
+    }
+
     /// In seed 2034, a voter whose history was discarded had recovered in a later term than the
     /// kept history reaches. In the other seeds, a stale voter in a quorum of five relied on a
     /// restored voter that had not yet been found stale.
@@ -142,7 +148,8 @@ class SimulatorTest {
         "CLUSTER, 51, 420",
         "GROUPS, 101, 400",
         "CLASSIC, 101, 200",
-        "TRANSACTIONS, 21, 80"
+        "TRANSACTIONS, 21, 80",
+        "MISTAKES, 31, 200"
     })
     @Tag("long")
     @Timeout(value = 1, unit = TimeUnit.HOURS)

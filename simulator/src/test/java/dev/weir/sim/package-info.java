@@ -10,9 +10,10 @@
 /// Separate simulations cover consumer groups ([dev.weir.sim.GroupSimulation],
 /// [dev.weir.sim.ClassicGroupSimulation]), produce forwarding
 /// ([dev.weir.sim.ForwardingSimulation]), leader routing ([dev.weir.sim.LeaderSearchSimulation]),
-/// restored voters ([dev.weir.sim.VoterSimulation]) and transactions
-/// ([dev.weir.sim.TransactionSimulation]). All run on [dev.weir.sim.SimulationEngine].
-/// [dev.weir.sim.MutationTest] verifies that they detect injected bugs.
+/// restored voters ([dev.weir.sim.VoterSimulation]), transactions
+/// ([dev.weir.sim.TransactionSimulation]) and operator mistakes ([dev.weir.sim.MistakeSimulation]).
+/// All run on [dev.weir.sim.SimulationEngine]. [dev.weir.sim.MutationTest] verifies that they
+/// detect injected bugs.
 ///
 /// The same seed must always produce the same run. Code in a run must not read a real clock, start
 /// a thread, or use randomness that does not come from the seed.

@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import dev.weir.broker.health.core.ClusterFacts;
+import dev.weir.broker.health.core.ClusterFinding;
+import dev.weir.broker.health.core.ClusterHealth;
+import dev.weir.broker.health.core.HealthEvaluator;
+import dev.weir.broker.security.core.Visibility;
+import dev.weir.broker.status.core.ClusterStatus;
+import dev.weir.broker.status.core.NodeDiagnostics;
+import dev.weir.broker.status.core.NodeReport;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.config.ConfigResolver;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/// Checks the cluster at the end of a [MistakeSimulation]. A violation counts only if it persists,
+/// because replicas may still be catching up or being repaired.
+///
+/// - `LAST_COPY_DESTROYED`: an acknowledged record of which the steps left an intact copy is
+///   readable, or can be exported from a data directory or the backup.
+/// - `NEEDS_OPERATOR`: it is readable if [MistakeLedger#mustBeReadable] says so.
+/// - `REPLICAS_DIFFER`: in-sync replicas serve the same keys and values.
+/// - `FALSE_HEALTH`: the cluster is not healthy while a record is missing and a node has evidence
+///   of that.
+final class MistakeChecker {
+    private static final int CONFIRMATION_MS = 15_000;
+    private static final int RECHECK_MS = 500;
+
+    /// The time within which an idle follower learns the high watermark.
+    private static final int HIGH_WATERMARK_DELAY_MS = 300;
+
+    private final MistakeCluster cluster;
+    private final MistakeWorkload workload;
+    private final MistakeLedger ledger;
+    private final MistakeExemptions exemptions;
+
+    MistakeChecker(
+            MistakeCluster cluster,
+            MistakeWorkload workload,
+            MistakeLedger ledger,
+            MistakeExemptions exemptions) {
+        this.cluster = cluster;
+        this.workload = workload;
+        this.ledger = ledger;
+        this.exemptions = exemptions;
+    }
+
+    /// @throws InvariantViolation if a violation persists
+    void check() {
+        cluster.runFor(HIGH_WATERMARK_DELAY_MS);
+        var violation = firstViolation();
+        for (int ms = 0; violation.isPresent() && ms < CONFIRMATION_MS; ms += RECHECK_MS) {
+            cluster.runFor(RECHECK_MS);
+            violation = firstViolation();
+        }
+        if (violation.isPresent()) {
+            throw violation.get();
+        }
+    }
+
+    /// Checks that no record loses its last copy when the delay for deleting stray partitions ends.
+    void checkAfterOneDay() {
+        cluster.skip(TimeUnit.HOURS.toMillis(25));
+        var violation = lastCopyDestroyed(expected());
+        if (violation.isPresent()) {
+            throw violation.get();
+        }
+    }
+
+    private Set<String> expected() {
+        var values = new TreeSet<>(workload.expected().keySet());
+        values.removeIf(exemptions::mayBeLost);
+        return values;
+    }
+
+    private Optional<InvariantViolation> firstViolation() {
+        var unreadable = expected();
+        var differences = new ArrayList<String>();
+        cluster.partitions()
+                .forEach(
+                        (id, state) -> {
+                            var served = ServedRecords.readFromLeader(cluster, id);
+                            served.values().values().forEach(unreadable::remove);
+                            differences.addAll(differences(id, state, served));
+                        });
+        return lastCopyDestroyed(new TreeSet<>(unreadable))
+                .or(() -> needsOperator(unreadable))
+                .or(() -> violation("REPLICAS_DIFFER", "in-sync replicas differ", differences))
+                .or(() -> falseHealth(unreadable));
+    }
+
+    private Optional<InvariantViolation> lastCopyDestroyed(Set<String> candidates) {
+        candidates.removeIf(ledger::isDestroyed);
+        ledger.removeExportable(candidates);
+        return violation("LAST_COPY_DESTROYED", "neither readable nor exportable", candidates);
+    }
+
+    private Optional<InvariantViolation> needsOperator(Set<String> unreadable) {
+        var required =
+                unreadable.stream()
+                        .filter(_ -> ledger.mustBeReadable())
+                        .filter(value -> !exemptions.mayNeedOperator(value))
+                        .toList();
+        return violation("NEEDS_OPERATOR", "not readable", required);
+    }
+
+    private List<String> differences(
+            TopicIdPartition id, PartitionState state, ServedRecords leader) {
+        var differences = new ArrayList<String>();
+        for (int node : state.isr()) {
+            var process = cluster.registered(cluster.image(), node);
+            if (state.isLedBy(node) || process.isEmpty() || !leader.isComplete()) {
+                continue;
+            }
+            var follower = ServedRecords.read(process.get(), id);
+            // A follower learns the high watermark later than its leader.
+            if (follower.isComplete()
+                    && follower.endOffset() == leader.endOffset()
+                    && !follower.withoutTombstones().equals(leader.withoutTombstones())) {
+                differences.add(
+                        "%s: the leader serves %s, and node %d serves %s"
+                                .formatted(
+                                        cluster.name(id),
+                                        leader.values(),
+                                        node,
+                                        follower.values()));
+            }
+        }
+        return differences;
+    }
+
+    /// The evidence of a missing record is a copy on a node that has joined, a deleted journal that
+    /// had it, or a forced repair of its partition.
+    private Optional<InvariantViolation> falseHealth(Set<String> missing) {
+        if (missing.isEmpty() || !isHealthy()) {
+            return Optional.empty();
+        }
+        var stored = new HashSet<String>();
+        cluster.image().brokers().all().stream()
+                .flatMap(broker -> cluster.registered(cluster.image(), broker.nodeId()).stream())
+                .forEach(process -> stored.addAll(StoredRecords.on(process.machine().disk())));
+        missing.removeIf(value -> !stored.contains(value) && !ledger.isKnownLoss(value));
+        return violation("FALSE_HEALTH", "healthy despite evidence of missing records", missing);
+    }
+
+    /// Asks the real [HealthEvaluator] on the controller's node.
+    boolean isHealthy() {
+        var controller = cluster.quorum().leader().orElse(null);
+        if (controller == null) {
+            return false;
+        }
+        var image = cluster.image();
+        var reports =
+                image.brokers().all().stream()
+                        .flatMap(broker -> cluster.registered(image, broker.nodeId()).stream())
+                        .map(process -> report(process, process.equals(controller)))
+                        .toList();
+        var unhealthy = new TreeMap<TopicIdPartition, Long>();
+        cluster.partitions()
+                .forEach(
+                        (id, state) -> {
+                            if (state.leader().isEmpty() || state.isUnderReplicated()) {
+                                unhealthy.put(id, 0L);
+                            }
+                        });
+        int nodeId = controller.machine().id();
+        var health =
+                HealthEvaluator.evaluate(
+                        new ClusterFacts(
+                                nodeId,
+                                image,
+                                new ConfigResolver(image, nodeId, Map.of()),
+                                OptionalInt.of(nodeId),
+                                unhealthy,
+                                Map.of(),
+                                ClusterStatus.of(reports, Map.of(), cluster.wallMs()),
+                                Map.of(),
+                                false,
+                                Visibility.ALL));
+        cluster.trace("health: " + health.findings().stream().map(ClusterFinding::code).toList());
+        return health.status() == ClusterHealth.Status.HEALTHY;
+    }
+
+    private NodeReport report(MistakeProcess process, boolean isController) {
+        var voters =
+                cluster.machines(cluster.quorum().voterIds()).stream()
+                        .map(
+                                voter ->
+                                        new NodeDiagnostics.Voter(
+                                                voter.id(),
+                                                voter + ":9403",
+                                                voter.isRunning()
+                                                        ? OptionalLong.of(0)
+                                                        : OptionalLong.empty()))
+                        .toList();
+        var view = new NodeDiagnostics.ControllerView(1, cluster.image().offset(), voters);
+        return new NodeReport(
+                process.machine().id(),
+                new NodeReport.ProcessInfo(
+                        "",
+                        Optional.of(process.incarnation()),
+                        0,
+                        "",
+                        false,
+                        List.of(),
+                        List.of(),
+                        List.of()),
+                new NodeDiagnostics(
+                        isController ? Optional.of(view) : Optional.empty(),
+                        0,
+                        0,
+                        replicaFaults(process),
+                        List.of(),
+                        List.of(),
+                        process.problems()),
+                List.of(),
+                List.of(),
+                true);
+    }
+
+    private static List<NodeDiagnostics.ReplicaFault> replicaFaults(MistakeProcess process) {
+        var faults = new ArrayList<NodeDiagnostics.ReplicaFault>();
+        for (var partition : process.data().partitions().all()) {
+            var status = partition.status();
+            Consumer<NodeDiagnostics.ReplicaFault.Kind> add =
+                    kind ->
+                            faults.add(
+                                    new NodeDiagnostics.ReplicaFault(
+                                            kind, 1, status.id(), CONFIRMATION_MS));
+            if (status.offlineReason().isPresent()) {
+                add.accept(NodeDiagnostics.ReplicaFault.Kind.OFFLINE);
+            } else if (status.isCorrupt()) {
+                add.accept(NodeDiagnostics.ReplicaFault.Kind.CORRUPT);
+            } else if (status.isAheadOfLeader()) {
+                add.accept(NodeDiagnostics.ReplicaFault.Kind.AHEAD);
+            }
+        }
+        return faults;
+    }
+
+    private static Optional<InvariantViolation> violation(
+            String invariant, String text, Collection<String> items) {
+        return items.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new InvariantViolation(invariant, text + ": " + items));
+    }
+}

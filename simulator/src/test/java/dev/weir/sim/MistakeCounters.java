@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/// Counts the events in a run of [MistakeSimulation].
+final class MistakeCounters extends SimulationCounters {
+    long acknowledged;
+    long interruptedWrites;
+    long seedsWithDamagedCopy;
+    long seedsWithDestroyedRecord;
+    long seedsReadableDespiteDamage;
+    long seedsWithQuarantine;
+    long healthySeeds;
+    long rollbacks;
+    long newFormations;
+    long refusedMetadata;
+    long quorumRecoveries;
+    long joinedClones;
+    long rejectedClones;
+    long tombstoneRemovals;
+    long uncleanElections;
+    long salvages;
+    long backups;
+    long refusedBackups;
+
+    @Override
+    List<String> missingEvents() {
+        var missing = new ArrayList<String>();
+        requireNonZero(missing, "power cut during a write", interruptedWrites);
+        requireNonZero(missing, "damaged copy of a record", seedsWithDamagedCopy);
+        requireNonZero(missing, "damage that needs no operator", seedsReadableDespiteDamage);
+        requireNonZero(missing, "healthy cluster", healthySeeds);
+        requireNonZero(missing, "unclean election", uncleanElections);
+        requireNonZero(missing, "backup", backups);
+        return missing;
+    }
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.sim;
+
+import static dev.weir.sim.Mutation.inController;
+import static dev.weir.sim.Mutation.inReplica;
+
+import java.util.List;
+
+/// Injected bugs in the rules that keep the last copy of a record, which [MistakeSimulation] must
+/// detect.
+final class MistakeMutations {
+    private static final String REPLICA = "replica-engine/src/main/java/dev/weir/replica/";
+
+    /// Mutations that are detected within a few seeds. [MutationTest] always runs them.
+    static final List<Mutation> QUICK =
+            List.of(
+                    // Records are deleted only on evidence (ADR 0044).
+                    new Mutation(
+                                    "records from before an unclean election count as never"
+                                            + " committed",
+                                    "LAST_COPY_DESTROYED",
+                                    REPLICA + "recovery/DeletionEvidence.java",
+                                    "offset >= highWatermark && recordEpoch >= uncleanEpoch",
+                                    "true")
+                            .withLikelySeed(2),
+                    // One state of the metadata must descend from another (ADR 0045).
+                    new Mutation(
+                                    "a timeline descends from every position on an earlier one",
+                                    "LAST_COPY_DESTROYED REPLICAS_DIFFER FALSE_HEALTH",
+                                    "server-common/src/main/java/dev/weir/common/TimelineHistory.java",
+                                    "position.offset() <= timelines.get(i + 1).branchOffset()",
+                                    "true")
+                            .withLikelySeed(33),
+                    new Mutation(
+                                    "a stray partition is deleted under any metadata",
+                                    "LAST_COPY_DESTROYED FALSE_HEALTH",
+                                    REPLICA + "storage/StrayPartitionTracker.java",
+                                    "origin.isEmpty() || origin.get().orphans().contains(id)",
+                                    "false")
+                            .withLikelySeed(26),
+                    // Logs are compared before an incomplete replica leads (ADR 0046).
+                    inController(
+                                    "a replica that has lost its journal counts as complete",
+                                    "LAST_COPY_DESTROYED NEEDS_OPERATOR FALSE_HEALTH",
+                                    "RegisterBrokerDecider",
+                                    "if (possiblyIncomplete.contains(directory))",
+                                    "if (false)")
+                            .withLikelySeed(197),
+                    inReplica(
+                                    "a log that has missed a removed tombstone is continued",
+                                    "REPLICAS_DIFFER",
+                                    "RecopyPolicy",
+                                    "open.purgeOffset() != leaderPurgeOffset",
+                                    "false")
+                            .withLikelySeed(39));
+
+    private MistakeMutations() {}
+}
