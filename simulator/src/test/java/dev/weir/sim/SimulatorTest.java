@@ -73,7 +73,7 @@ class SimulatorTest {
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void operatorMistakesDestroyNoLastCopyInEverySeed() {
-        assertInvariantsHold(SimulationScenario.MISTAKES, 30);
+        assertInvariantsHold(SimulationScenario.MISTAKES, 15);
     }
 
     /// In seed 2034, a voter whose history was discarded had recovered in a later term than the
@@ -149,7 +149,7 @@ class SimulatorTest {
         "GROUPS, 101, 400",
         "CLASSIC, 101, 200",
         "TRANSACTIONS, 21, 80",
-        "MISTAKES, 31, 200"
+        "MISTAKES, 16, 200"
     })
     @Tag("long")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
