@@ -190,6 +190,7 @@ final class MistakeChecker {
                                 ClusterStatus.of(reports, Map.of(), cluster.wallMs()),
                                 Map.of(),
                                 false,
+                                List.of(),
                                 Visibility.ALL));
         cluster.trace("health: " + health.findings().stream().map(ClusterFinding::code).toList());
         return health.status() == ClusterHealth.Status.HEALTHY;

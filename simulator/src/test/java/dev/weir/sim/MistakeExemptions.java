@@ -23,7 +23,7 @@ import java.util.Set;
 ///   then waits for an operator.
 final class MistakeExemptions {
     /// Whether a record is exempt as soon as one replica has lost it without a trace.
-    private static final boolean EXEMPTS_ONE_UNTRACED_LOSS = true;
+    private static final boolean EXEMPTS_ONE_UNTRACED_LOSS = false;
 
     private final MistakeCluster cluster;
     private final MistakeWorkload workload;

@@ -29,9 +29,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
-import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
 /// Runs the commands of a [MistakeSimulation]. The operator confirms whatever a command asks, but
@@ -94,7 +92,8 @@ final class MistakeOperator {
         boolean isAhead =
                 state.replicas().stream()
                         .anyMatch(node -> has(id, node, PartitionStatus::isAheadOfLeader));
-        if ((state.leader().isEmpty() || isAhead) && elect(id, OptionalInt.empty())) {
+        if ((state.leader().isEmpty() || isAhead)
+                && elect(id, ControllerCommand.ElectionKind.UNCLEAN, OptionalInt.empty())) {
             cluster.counters().uncleanElections++;
             return true;
         }
@@ -123,14 +122,12 @@ final class MistakeOperator {
                 .isPresent();
     }
 
-    private boolean elect(TopicIdPartition id, OptionalInt salvagedNode) {
+    private boolean elect(
+            TopicIdPartition id, ControllerCommand.ElectionKind kind, OptionalInt salvagedNode) {
         var command =
-                new ControllerCommand.ElectLeaders(
-                        new TreeSet<>(List.of(id)),
-                        ControllerCommand.ElectionKind.UNCLEAN,
-                        salvagedNode);
+                new ControllerCommand.ElectLeaders(new TreeSet<>(List.of(id)), kind, salvagedNode);
         var outcome = cluster.run(command);
-        cluster.trace("unclean election of " + cluster.name(id) + ": " + outcome);
+        cluster.trace(kind + " election of " + cluster.name(id) + ": " + outcome);
         return outcome instanceof CommandOutcome.Committed(CommandResult.LeadersElected result, _)
                 && result.changed().contains(id);
     }
@@ -165,21 +162,33 @@ final class MistakeOperator {
         }
         cluster.trace("salvage of " + cluster.name(id) + ": " + plan);
         IntFunction<ReplicaSalvage> nodes = node -> Objects.requireNonNull(replicas.get(node));
-        await(nodes.apply(plan.nodeId()).rebuild(state.leaderEpoch(), plan, nodes));
-        return elect(id, OptionalInt.of(plan.nodeId()));
+        var target = OptionalInt.of(plan.nodeId());
+        if (!elect(id, ControllerCommand.ElectionKind.BEFORE_SALVAGE, target)
+                || !cluster.await(STEP_TIMEOUT_MS, () -> areCurrent(replicas.keySet()))) {
+            return false;
+        }
+        await(nodes.apply(plan.nodeId()).rebuild(state.leaderEpoch() + 1, plan, nodes));
+        return elect(id, ControllerCommand.ElectionKind.UNCLEAN, target);
+    }
+
+    /// Returns whether the nodes have applied all metadata. A replica would otherwise block the
+    /// simulation's thread until it has applied the epoch that it is given.
+    private boolean areCurrent(Set<Integer> nodes) {
+        return nodes.stream()
+                .allMatch(
+                        node ->
+                                cluster.registered(cluster.image(), node)
+                                        .filter(
+                                                it ->
+                                                        it.applied().offset()
+                                                                == cluster.image().offset())
+                                        .isPresent());
     }
 
     /// Takes the replicas that can lead offline, and then all of them.
     private boolean takeOffline(TopicIdPartition id, SortedMap<Integer, ReplicaSalvage> replicas) {
         var state = state(id);
-        // A replica would block the simulation's thread until it has applied the given epoch.
-        IntPredicate isCurrent =
-                node ->
-                        cluster.registered(cluster.image(), node)
-                                .filter(it -> it.applied().offset() == cluster.image().offset())
-                                .isPresent();
-        BooleanSupplier areCurrent = () -> replicas.keySet().stream().allMatch(isCurrent::test);
-        if (!areCurrent.getAsBoolean()) {
+        if (!areCurrent(replicas.keySet())) {
             return false;
         }
         var steps =
@@ -189,7 +198,8 @@ final class MistakeOperator {
                         .toArray(CompletableFuture<?>[]::new);
         await(CompletableFuture.allOf(steps));
         if (!cluster.await(
-                STEP_TIMEOUT_MS, () -> state(id).leader().isEmpty() && areCurrent.getAsBoolean())) {
+                STEP_TIMEOUT_MS,
+                () -> state(id).leader().isEmpty() && areCurrent(replicas.keySet()))) {
             return false;
         }
         int leaderEpoch = state(id).leaderEpoch();

@@ -373,6 +373,6 @@ final class MistakeProcess implements SimulationEngine.Process, ReplicaControlle
     @Override
     public void reportIncompleteLeader(
             TopicIdPartition partition, ReplicaEffect.ReportIncompleteLeader kept) {
-        post(new LifecycleEvent.LeaderLacksRecords(partition, kept.leaderEpoch()));
+        post(new LifecycleEvent.LeaderLacksRecords(partition, kept));
     }
 }

@@ -173,6 +173,15 @@ final class SimPartitionController {
                 next.leaderEpoch(), next.partitionEpoch(), next.isr(), next.elr());
     }
 
+    /// Elects a member of the ELR that has reported a longer log than the leader of `leaderEpoch`.
+    void replaceLeader(TopicIdPartition id, int node, int leaderEpoch) {
+        var state = state(id);
+        if (state.leaderEpoch() == leaderEpoch && live(state.elr()).contains(node)) {
+            var alone = withIsr(state, List.of(node), OptionalInt.empty());
+            commit(List.of(changed(id, withLeader(alone, OptionalInt.of(node)))));
+        }
+    }
+
     /// Brings all leaders, ISRs and reassignments in line with the live nodes.
     private void reconcile() {
         var records = new ArrayList<MetadataRecord>();

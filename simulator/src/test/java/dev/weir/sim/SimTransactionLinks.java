@@ -215,6 +215,16 @@ final class SimTransactionLinks implements ReplicaLinks, ReplicaControllerChanne
     @Override
     public void reportIncompleteLeader(
             TopicIdPartition partition, ReplicaEffect.ReportIncompleteLeader report) {
-        simulation.checker().fail("BROKEN", node + " reports " + report);
+        if (!report.isLossUncertain()) {
+            simulation.checker().fail("BROKEN", node + " reports " + report);
+        }
+        engine.scheduleOn(
+                node,
+                1 + engine.nextInt(20),
+                "report leader",
+                () ->
+                        simulation
+                                .controller()
+                                .replaceLeader(partition, node.id(), report.leaderEpoch()));
     }
 }

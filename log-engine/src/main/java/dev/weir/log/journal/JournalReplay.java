@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 /// lost if an invalid frame is followed by a valid one, or the checkpoint file covers it. Otherwise
 /// it is a *torn tail*: an interrupted write or a corrupt last frame, which only a comparison with
 /// another replica can tell apart. [TornJournalMarker] records it, and also frames for a last
-/// segment that no longer exists.
+/// segment that no longer exists or has no sidecar.
 ///
 /// No position of a segment is ever given other bytes (ADR 0003), so a replay can be repeated.
 public final class JournalReplay {
@@ -69,7 +69,7 @@ public final class JournalReplay {
         try (var segments = new SegmentRestorer(disk, directory, logs, onLoss)) {
             var replay = new JournalReplay(id, segments, onLoss);
             replay.replay(disk, directory);
-            if (replay.hasDamagedFrame || segments.isLastSegmentMissing()) {
+            if (replay.hasDamagedFrame || segments.isTailUncertain()) {
                 TornJournalMarker.create(disk, directory);
             }
         }

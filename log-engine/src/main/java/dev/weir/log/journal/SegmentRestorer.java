@@ -50,7 +50,7 @@ public final class SegmentRestorer implements AutoCloseable {
     /// it was being deleted.
     private final Map<JournalFrame.SegmentKey, Long> withoutSidecar = new HashMap<>();
 
-    private boolean isLastSegmentMissing;
+    private boolean isTailUncertain;
 
     SegmentRestorer(Disk disk, Path directory, Logs logs, Consumer<String> onLoss) {
         this.disk = disk;
@@ -103,7 +103,7 @@ public final class SegmentRestorer implements AutoCloseable {
             CompactionCheckpoint.recover(partition);
         }
         if (!disk.exists(log)) {
-            isLastSegmentMissing |= isAboveAllSegments(first, partition);
+            isTailUncertain |= isInLastSegment(first, partition);
             return Optional.empty();
         }
         var sidecarPath = partition.sidecar(segment.baseOffset());
@@ -113,23 +113,26 @@ public final class SegmentRestorer implements AutoCloseable {
                         : Optional.<SidecarContent>empty();
         if (sidecar.isEmpty() && isLastFlushedSegment(segment, partition)) {
             withoutSidecar.put(segment, partition.readLogStart().orElse(0));
+        } else if (sidecar.isEmpty()) {
+            isTailUncertain |= isInLastSegment(first, partition);
         }
         return sidecar.filter(content -> content.identity().nonce() == segment.nonce())
                 .filter(content -> content.end() == null)
                 .map(_ -> disk.open(log));
     }
 
-    private static boolean isAboveAllSegments(JournalFrame.Entry entry, PartitionFiles partition) {
+    /// Returns whether the entry belongs to the last segment of its log, or to a later one.
+    private static boolean isInLastSegment(JournalFrame.Entry entry, PartitionFiles partition) {
         return !partition.exists()
                 || (entry.endOffset() > partition.readLogStart().orElse(0)
                         && partition.segmentBaseOffsets().stream()
-                                .allMatch(base -> base < entry.segment().baseOffset()));
+                                .allMatch(base -> base <= entry.segment().baseOffset()));
     }
 
-    /// Returns whether entries were skipped because the last segment of their log does not exist. A
-    /// truncation or a deletion may have removed it, but it may also be lost.
-    boolean isLastSegmentMissing() {
-        return isLastSegmentMissing;
+    /// Returns whether entries were skipped because the last segment of their log, or its sidecar,
+    /// does not exist. A truncation or a deletion may have removed it, but it may also be lost.
+    boolean isTailUncertain() {
+        return isTailUncertain;
     }
 
     /// Returns whether the file of this name is the log's last flushed segment, whose sidecar was
