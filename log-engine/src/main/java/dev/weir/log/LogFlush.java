@@ -122,6 +122,10 @@ final class LogFlush implements FlushTicket {
     @Override
     public void run() {
         try {
+            if (scope.parts().stream().anyMatch(part -> part.sealed() && part.entryDirty())) {
+                // Recovery takes a sealed sidecar as proof that its segment was durable.
+                files.syncEntries(false);
+            }
             scope.parts().forEach(SegmentFlush::run);
             if (scope.parts().stream().anyMatch(SegmentFlush::entryDirty)) {
                 writeEpochs();

@@ -12,19 +12,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
-/// The cases that [MistakeChecker] ignores, because Weir is known not to handle them (ADR 0046).
+/// The cases that [MistakeChecker] ignores, because they are beyond the guarantees of ADR 0046.
 ///
-/// - A log loses records without a trace: a copy of a running node is restored, or a segment above
-///   the recovery point is deleted or loses its sidecar. The replica still counts as complete, so
-///   others may truncate their logs to match it.
 /// - Two members lose the same record, each without a trace or in a torn tail. Comparing their logs
 ///   does not reveal that, so a third one may truncate it.
 /// - One of the two last members has a torn tail, and the other cannot open its log. The partition
 ///   then waits for an operator.
 final class MistakeExemptions {
-    /// Whether a record is exempt as soon as one replica has lost it without a trace.
-    private static final boolean EXEMPTS_ONE_UNTRACED_LOSS = false;
-
     private final MistakeCluster cluster;
     private final MistakeWorkload workload;
 
@@ -33,8 +27,6 @@ final class MistakeExemptions {
 
     /// By record, the members that have lost it without a trace or in a torn tail.
     private final Map<String, Set<Integer>> losses = new HashMap<>();
-
-    private final Set<String> untraced = new HashSet<>();
 
     MistakeExemptions(MistakeCluster cluster, MistakeWorkload workload) {
         this.cluster = cluster;
@@ -65,9 +57,6 @@ final class MistakeExemptions {
         candidates.keySet().removeAll(StoredRecords.on(machine.disk()));
         for (var value : candidates.keySet()) {
             losses.computeIfAbsent(value, _ -> new HashSet<>()).add(machine.id());
-            if (isSuspect) {
-                untraced.add(value);
-            }
         }
     }
 
@@ -88,8 +77,7 @@ final class MistakeExemptions {
 
     /// Returns whether Weir may lose a record.
     boolean mayBeLost(String value) {
-        return (EXEMPTS_ONE_UNTRACED_LOSS && untraced.contains(value))
-                || losses.getOrDefault(value, Set.of()).size() >= 2;
+        return losses.getOrDefault(value, Set.of()).size() >= 2;
     }
 
     /// Returns whether a record's partition may wait for an operator although only one node was

@@ -171,7 +171,7 @@ public final class LogRecovery {
                             gap ? Gap.UNEXPLAINED : Gap.NONE,
                             scan.sidecar(),
                             scan.content(),
-                            gap ? expected < request.recoveryPoint() : scan.durable(),
+                            gap ? wasGapDurable(expected, base) : scan.durable(),
                             scan.isEmpty());
             var rule = SegmentRecoveryPolicy.decide(facts);
             if (rule == Rule.DURABLE_SEGMENT_MISSING) {
@@ -234,6 +234,19 @@ public final class LogRecovery {
                     scan.usableSidecar().isPresent() && scan.usableSidecar().get().end() != null;
         }
         checkRecoveryPointReached(expected);
+    }
+
+    /// Returns whether some of the missing offsets from `start` to `end`, exclusive, were durable.
+    /// The recovery point may be a second old, but the sidecar of a deleted segment still shows
+    /// that the segment was sealed.
+    private boolean wasGapDurable(long start, long end) {
+        return start < request.recoveryPoint()
+                || files.sidecarBaseOffsets().stream()
+                        .filter(base -> base < end && !disk.exists(files.log(base)))
+                        .flatMap(base -> SegmentSidecar.read(disk, files.sidecar(base)).stream())
+                        .filter(SidecarContent::isSealed)
+                        .map(SidecarContent::end)
+                        .anyMatch(recorded -> recorded != null && recorded.offset() == end);
     }
 
     /// Downsamples the indexes of the segments so far, which wait in memory until the whole log has

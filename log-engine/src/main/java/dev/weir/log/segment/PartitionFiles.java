@@ -339,6 +339,11 @@ public final class PartitionFiles {
         return offsetsInNames(SegmentFileNames.LOG);
     }
 
+    /// Returns the base offsets of the sidecars, ascending. Their segments may not exist.
+    public List<Long> sidecarBaseOffsets() {
+        return offsetsInNames(SegmentFileNames.SIDECAR);
+    }
+
     /// Returns the offsets of the producer snapshots, ascending.
     public List<Long> producerSnapshots() {
         return offsetsInNames(SegmentFileNames.PRODUCERS);

@@ -51,6 +51,15 @@ class RecoveryModeTest {
     }
 
     @Test
+    void rejectsDeletedSegmentThatOnlyItsSealedSidecarShowsToBeDurable() {
+        log.writeSealed(0, batches(0, 1));
+        log.writeActive(2, batches(2));
+        log.disk.delete(log.files.log(0));
+
+        assertRejected(0, KEEP_ALL, "DURABLE_SEGMENT_MISSING");
+    }
+
+    @Test
     void rejectsMissingDurableTail() {
         log.writeSealed(0, batches(0, 1));
         assertRejected(6, KEEP_VALID_PREFIX, "batches up to offset 6");
