@@ -283,7 +283,7 @@ public final class Producer implements AutoCloseable {
                 RecordBatchBuilder.singleRecordBatchBytes(
                         record.key(), record.value(), record.headers());
         if (singleBatchBytes > ProducerConfig.MAX_BATCH_BYTES) {
-            checkLargeRecord(partition, singleBatchBytes);
+            checkLargeRecord(partition, record, singleBatchBytes);
         }
         long deadlineNs = System.nanoTime() + config.maxBlock().toNanos();
         byte[] buffer = null;
@@ -336,15 +336,16 @@ public final class Producer implements AutoCloseable {
         return isAppended;
     }
 
-    private void checkLargeRecord(ProducerTopicState.Partition partition, long singleBatchBytes) {
-        var limit = partition.sizeLimit;
-        if (singleBatchBytes > limit.bytes() && !sender.isSenderThread()) {
-            limit = RecordSizeLimit.fetch(rpc, partition.id, config);
+    private void checkLargeRecord(
+            ProducerTopicState.Partition partition, ProducerRecord record, long singleBatchBytes) {
+        var failure = partition.sizeLimit.check(record, singleBatchBytes, config.compression());
+        if (failure.isPresent() && !sender.isSenderThread()) {
+            var limit = RecordSizeLimit.fetch(rpc, partition.id, config);
             partition.sizeLimit = limit;
+            failure = limit.check(record, singleBatchBytes, config.compression());
         }
-        if (singleBatchBytes > limit.bytes()) {
-            throw new ClientException.RecordTooLarge(
-                    singleBatchBytes, limit.bytes(), limit.remedy());
+        if (failure.isPresent()) {
+            throw failure.get();
         }
     }
 
