@@ -8,6 +8,7 @@ import dev.weir.log.inspection.InspectedBatch;
 import dev.weir.log.inspection.InspectionVisitor;
 import dev.weir.log.inspection.LogInspector;
 import dev.weir.log.producer.TransactionOutcomes;
+import dev.weir.record.Compression;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
@@ -19,7 +20,7 @@ import picocli.CommandLine.Parameters;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 /// The `weir log restore` command, which reads the records in a partition directory and produces
 /// them to a topic of a running cluster.
@@ -45,9 +46,8 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
 
     @Mixin private RestoreTargetOptions target = new RestoreTargetOptions();
 
-    private Consumer<Record> sink = _ -> {};
+    private BiConsumer<Record, Compression> sink = (_, _) -> {};
     private final TransactionOutcomes outcomes = new TransactionOutcomes();
-    private long records;
     private long skippedRecords;
     private long problems;
 
@@ -68,17 +68,12 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
                             + " 'weir quarantine restore'");
         }
         var restorer = target.open(client, id.get()::partition);
-        try (restorer) {
-            findOutcomes();
-            sink = restorer::send;
-            LogInspector.inspect(new RealDisk(), directory, this);
-        }
-        var counts =
-                JsonBuilder.object()
-                        .put("records", records)
-                        .put("skippedRecords", skippedRecords)
-                        .put("problems", problems);
-        out().println(isJsonOutput() ? restorer.addTargetTo(counts) : restorer.summary(records));
+        findOutcomes();
+        sink = restorer::add;
+        restorer.restore(() -> LogInspector.inspect(new RealDisk(), directory, this));
+        var json =
+                restorer.toJson().put("skippedRecords", skippedRecords).put("problems", problems);
+        out().println(isJsonOutput() ? json : restorer.summary());
         if (skippedRecords > 0 && !isJsonOutput()) {
             out().printf(
                             "skipped %d record(s) of transactions that were aborted or had not"
@@ -127,8 +122,7 @@ final class LogRestoreCommand extends ClientCommand implements InspectionVisitor
         try {
             var reader = RecordReader.open(batch);
             while (reader.hasNext()) {
-                sink.accept(reader.next());
-                records++;
+                sink.accept(reader.next(), batch.compression());
             }
         } catch (RecordFormatException e) {
             problem(header.file(), header.position(), "records: " + e.getMessage());

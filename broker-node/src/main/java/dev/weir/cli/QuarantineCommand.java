@@ -46,6 +46,7 @@ final class QuarantineCommand extends Subcommand.Group {
             name = "list",
             description = {
                 "Lists the quarantined records of all nodes, including orphaned partitions.",
+                "Entries of topics that you may not describe are left out.",
                 "The exit code is 1 if the list is incomplete, because a node did not respond."
             },
             footer = {
@@ -70,6 +71,11 @@ final class QuarantineCommand extends Subcommand.Group {
                                                 listing.getUnavailableNodesList()));
             } else {
                 table(listing.getEntriesList()).print(out());
+                if (listing.getEntriesCount() == 0) {
+                    err().println(
+                                    "note: only the entries of topics that you may describe are"
+                                            + " listed");
+                }
             }
             warnOfOmissions(listing, this);
             requireAllNodes(listing);
@@ -99,7 +105,7 @@ final class QuarantineCommand extends Subcommand.Group {
             var scan = new QuarantineScan(client.admin(), id, includesUncommitted, err());
             var out = out();
             scan.run(
-                    (record, isCommitted) -> {
+                    (record, _, isCommitted) -> {
                         var json = RecordJsonFormatter.of(record);
                         out.println(isCommitted ? json : json.put("committed", false));
                     });
@@ -125,7 +131,8 @@ final class QuarantineCommand extends Subcommand.Group {
                 "",
                 "Examples:",
                 "  weir topic create recovered --partitions 6 --config retention.ms=-1",
-                "  weir quarantine restore 2-6b1f6b0a4d11 --topic recovered"
+                "  weir quarantine restore 2-6b1f6b0a4d11 --topic recovered",
+                "  weir quarantine restore 2-6b1f6b0a4d11 --topic recovered --from-offset 594"
             })
     static final class Restore extends ClientCommand {
         @Parameters(paramLabel = "ID", description = ID_HELP)
@@ -150,13 +157,11 @@ final class QuarantineCommand extends Subcommand.Group {
                     target.open(
                             client,
                             () -> find(client.admin().listQuarantine(0), id).getPartition());
-            try (restorer) {
-                scan.run((record, _) -> restorer.send(record));
-            }
+            restorer.restore(() -> scan.run((record, codec, _) -> restorer.add(record, codec)));
             out().println(
                             isJsonOutput()
-                                    ? restorer.addTargetTo(scan.toJson())
-                                    : restorer.summary(scan.records()));
+                                    ? scan.addSkippedTo(restorer.toJson())
+                                    : restorer.summary());
             scan.requireIntact();
         }
     }

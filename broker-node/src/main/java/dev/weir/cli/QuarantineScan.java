@@ -3,6 +3,7 @@ package dev.weir.cli;
 
 import dev.weir.client.Admin;
 import dev.weir.log.producer.TransactionOutcomes;
+import dev.weir.record.Compression;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordFormatException;
@@ -21,9 +22,10 @@ final class QuarantineScan {
     @FunctionalInterface
     interface Sink {
 
+        /// @param compression the codec of the record's batch
         /// @param isCommitted `false` if the entry does not show the record's transaction as
         ///   committed
-        void accept(Record record, boolean isCommitted);
+        void accept(Record record, Compression compression, boolean isCommitted);
     }
 
     private final Admin admin;
@@ -82,7 +84,7 @@ final class QuarantineScan {
         }
         try (var reader = RecordReader.open(batch)) {
             while (reader.hasNext()) {
-                sink.accept(reader.next(), isCommitted);
+                sink.accept(reader.next(), batch.compression(), isCommitted);
                 records++;
             }
         } catch (RecordFormatException e) {
@@ -102,12 +104,9 @@ final class QuarantineScan {
         return records;
     }
 
-    /// Returns the counts of the scan.
-    JsonBuilder toJson() {
-        return JsonBuilder.object()
-                .put("records", records)
-                .put("skippedRecords", skippedRecords)
-                .put("problems", problems);
+    /// Adds the counts of what the scan has skipped to a command's JSON output.
+    JsonBuilder addSkippedTo(JsonBuilder json) {
+        return json.put("skippedRecords", skippedRecords).put("problems", problems);
     }
 
     /// @throws CommandFailedException if corrupt or missing data was skipped

@@ -9,7 +9,8 @@ import picocli.CommandLine.Option;
 
 import java.util.function.IntSupplier;
 
-/// The options that name the partition to which a command restores stored records.
+/// The options that name the partition to which a command restores stored records, and the first
+/// record to restore.
 final class RestoreTargetOptions {
 
     @Option(
@@ -25,6 +26,14 @@ final class RestoreTargetOptions {
             description = "The target partition. Default: the number of the records' partition.")
     private @Nullable Integer partition;
 
+    @Option(
+            names = "--from-offset",
+            paramLabel = "OFFSET",
+            description =
+                    "Skip the stored records below this offset. A restore that fails prints the"
+                            + " value with which to continue.")
+    private long fromOffset;
+
     String topic() {
         return topic;
     }
@@ -34,6 +43,9 @@ final class RestoreTargetOptions {
     /// @param sourcePartition called only if no partition was given
     RecordRestorer open(WeirClient client, IntSupplier sourcePartition) {
         return new RecordRestorer(
-                client, topic, partition == null ? sourcePartition.getAsInt() : partition);
+                client,
+                topic,
+                partition == null ? sourcePartition.getAsInt() : partition,
+                fromOffset);
     }
 }
