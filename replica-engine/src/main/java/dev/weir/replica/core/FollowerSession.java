@@ -47,6 +47,9 @@ final class FollowerSession {
     /// `UNKNOWN`.
     private long leaderMissingOffset = UNKNOWN;
 
+    /// Whether an unclean election allows the follower to give up those records.
+    private boolean mayTruncateCommitted;
+
     /// The high watermark that the follower last reported.
     private long reportedHighWatermark;
 
@@ -145,11 +148,15 @@ final class FollowerSession {
                 lagMs,
                 leaderMissingOffset == UNKNOWN
                         ? OptionalLong.empty()
-                        : OptionalLong.of(leaderMissingOffset));
+                        : OptionalLong.of(leaderMissingOffset),
+                mayTruncateCommitted);
     }
 
     /// Records that the leader lacks committed records that the follower has, starting at `offset`.
-    void setLeaderMissingOffset(long offset) {
+    ///
+    /// @param mayTruncate whether an unclean election allows the follower to give them up
+    void setLeaderMissingOffset(long offset, boolean mayTruncate) {
+        mayTruncateCommitted = mayTruncate;
         leaderMissingOffset = offset;
     }
 
@@ -161,6 +168,7 @@ final class FollowerSession {
         accepted = false;
         isPushing = false;
         leaderMissingOffset = UNKNOWN;
+        mayTruncateCommitted = false;
     }
 
     /// Marks the session as accepted, which the leader confirms with its first push.

@@ -267,10 +267,11 @@ final class FollowerSessionManager {
                         isRecopy));
     }
 
-    private static void recordMissingCommitted(
+    private void recordMissingCommitted(
             FollowerSession follower, ReplicaMessage.OpenSession open, long end) {
         if (end < open.highWatermark()) {
-            follower.setLeaderMissingOffset(end);
+            follower.setLeaderMissingOffset(
+                    end, open.lastEpoch() < context.committed().uncleanEpoch());
         }
     }
 

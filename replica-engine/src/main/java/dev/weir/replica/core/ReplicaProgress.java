@@ -14,8 +14,9 @@ import java.util.OptionalLong;
 /// @param durableOffset the end of the records on stable storage, exclusive; empty in the same case
 /// @param lagMs the time since the replica was last caught up, or 0 if it is caught up now
 /// @param leaderMissingOffset the offset from which the leader lacks committed records that this
-///   replica has, in which case the replica keeps them and does not replicate; empty if there are
-///   none
+///   replica has; empty if there are none
+/// @param mayTruncateCommitted whether an unclean election allows the replica to quarantine those
+///   records; otherwise it keeps them and does not replicate
 public record ReplicaProgress(
         int nodeId,
         boolean isInMaximalIsr,
@@ -23,7 +24,8 @@ public record ReplicaProgress(
         OptionalLong appendedOffset,
         OptionalLong durableOffset,
         long lagMs,
-        OptionalLong leaderMissingOffset) {
+        OptionalLong leaderMissingOffset,
+        boolean mayTruncateCommitted) {
 
     /// Creates the progress of a replica that is not ahead of its leader.
     public ReplicaProgress(
@@ -40,7 +42,8 @@ public record ReplicaProgress(
                 appendedOffset,
                 durableOffset,
                 lagMs,
-                OptionalLong.empty());
+                OptionalLong.empty(),
+                false);
     }
 
     /// Returns the end offset at a durability level: the durable offset for `FSYNC`, otherwise the

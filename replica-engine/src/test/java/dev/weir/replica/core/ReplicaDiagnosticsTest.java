@@ -124,6 +124,33 @@ class ReplicaDiagnosticsTest {
                         false));
 
         assertThat(report().replicas().getLast().leaderMissingOffset()).hasValue(3);
+        assertThat(report().replicas().getLast().mayTruncateCommitted()).isFalse();
+    }
+
+    @Test
+    void followerMayTruncateOnlyRecordsFromBeforeTheUncleanElection() {
+        var elected = assignment(NODE, 2, 1, List.of(NODE, OTHER), List.of(NODE));
+        leader.image(
+                AssignmentBuilder.from(elected).uncleanEpoch(2).build(),
+                config(Durability.FSYNC, 1));
+
+        for (int lastEpoch : List.of(1, 2)) {
+            leader.receive(
+                    OTHER,
+                    new ReplicaMessage.OpenSession(
+                            ReplicaHarness.session(OTHER, 7 + lastEpoch),
+                            2,
+                            ReplicaHarness.directory(OTHER),
+                            ReplicationLane.IN_SYNC,
+                            9,
+                            lastEpoch,
+                            5,
+                            false));
+
+            var follower = report().replicas().getLast();
+            assertThat(follower.leaderMissingOffset()).hasValue(0);
+            assertThat(follower.mayTruncateCommitted()).isEqualTo(lastEpoch == 1);
+        }
     }
 
     @Test

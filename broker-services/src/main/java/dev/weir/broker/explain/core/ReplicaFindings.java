@@ -136,7 +136,10 @@ final class ReplicaFindings {
             PartitionFacts facts, ReplicaDiagnostics report, ReplicaProgress replica) {
         int node = replica.nodeId();
         if (replica.leaderMissingOffset().isPresent()) {
-            return ahead(facts, node, replica.leaderMissingOffset().getAsLong());
+            long offset = replica.leaderMissingOffset().getAsLong();
+            return replica.mayTruncateCommitted()
+                    ? quarantining(node, offset)
+                    : ahead(facts, node, offset);
         }
         if (facts.isLeaderCorrupt()) {
             // The leader ends the session at the corrupt batch, which looks like a network fault.
@@ -194,6 +197,22 @@ final class ReplicaFindings {
                 .withMeasure(Measure.DURATION_MS, replica.lagMs());
     }
 
+    private static Finding quarantining(int node, long offset) {
+        return nodeFinding(
+                        FindingCode.REPLICA_CATCHING_UP,
+                        node,
+                        "must move its records from offset "
+                                + offset
+                                + " onwards to the quarantine before it can replicate, because an"
+                                + " unclean election gave them up")
+                .withAdvice(
+                        "if this persists, the disk of node "
+                                + node
+                                + " is probably full: check its log for 'Failed to truncate', and"
+                                + " free some space; another election does not help")
+                .withMeasure(Measure.OFFSET, offset);
+    }
+
     private static Finding ahead(PartitionFacts facts, int node, long offset) {
         int leader = facts.state().leader().orElseThrow();
         var finding =
@@ -214,7 +233,7 @@ final class ReplicaFindings {
                         "to keep these records and lose those written since, stop "
                                 + FindingText.nodes(facts.state().isr())
                                 + ", run an unclean election, and restart the stopped nodes; to"
-                                + " discard these records, run the election while the current"
+                                + " quarantine these records, run the election while the current"
                                 + " leader is up")
                 .withCommand(
                         "weir cluster elect-leaders --topic "

@@ -190,7 +190,7 @@ class PartitionFindingsTest {
     @Test
     void replicaAheadOfLeaderOffersBothRemedies() {
         scenario.isr = List.of(1, 2);
-        scenario.replicaAhead(3, 116);
+        scenario.replicaAhead(3, 116, false);
 
         var finding = find(FindingCode.REPLICA_AHEAD);
 
@@ -199,9 +199,21 @@ class PartitionFindingsTest {
         assertThat(finding.advice())
                 .contains(
                         "to keep these records and lose those written since, stop",
-                        "to discard these records");
+                        "to quarantine these records");
         assertThat(finding.command())
                 .isEqualTo("weir cluster elect-leaders --topic t --partition 0 --unclean");
+    }
+
+    @Test
+    void replicaThatCannotQuarantineNeedsDiskSpaceAndNoElection() {
+        scenario.isr = List.of(1, 2);
+        scenario.replicaAhead(3, 116, true);
+
+        var finding = find(FindingCode.REPLICA_CATCHING_UP);
+
+        assertThat(finding.cause()).contains("offset 116", "quarantine");
+        assertThat(finding.advice()).contains("the disk of node 3");
+        assertThat(finding.command()).isEmpty();
     }
 
     @Test

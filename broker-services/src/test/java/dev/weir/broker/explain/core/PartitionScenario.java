@@ -116,7 +116,7 @@ final class PartitionScenario {
 
     /// Adds a replica that has committed records, from `lackedOffset` onwards, that the leader
     /// lacks.
-    void replicaAhead(int node, long lackedOffset) {
+    void replicaAhead(int node, long lackedOffset, boolean mayTruncate) {
         replicas.add(
                 new ReplicaProgress(
                         node,
@@ -125,7 +125,8 @@ final class PartitionScenario {
                         OptionalLong.empty(),
                         OptionalLong.empty(),
                         9_000,
-                        OptionalLong.of(lackedOffset)));
+                        OptionalLong.of(lackedOffset),
+                        mayTruncate));
     }
 
     void replicaWithoutSession(int node, long lagMs) {
