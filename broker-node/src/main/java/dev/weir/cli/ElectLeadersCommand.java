@@ -24,7 +24,7 @@ import java.util.List;
             "With --unclean, a partition without an eligible leader elects the live replica with"
                 + " the longest log, and acknowledged records that only other replicas have are"
                 + " lost. If the partition already has a leader, --unclean makes its followers"
-                + " discard any committed records that the leader lacks. The command first shows"
+                + " quarantine any committed records that the leader lacks. The command first shows"
                 + " the end of each replica's log and the expected loss, and asks for a"
                 + " confirmation."
         },

@@ -51,7 +51,7 @@ final class ElectionPreviewText {
 
     private static String outcome(UncleanElectionPreview preview) {
         if (preview.getKeepsLeader()) {
-            return "an unclean election would keep node %d as the leader, and the other replicas would discard what it lacks"
+            return "an unclean election would keep node %d as the leader, and the other replicas would quarantine what it lacks"
                     .formatted(preview.getLeader());
         }
         if (preview.hasLeader()) {
@@ -77,10 +77,14 @@ final class ElectionPreviewText {
                         .filter(replica -> !replica.hasLogEndOffset())
                         .map(replica -> String.valueOf(replica.getNodeId()))
                         .collect(Collectors.joining(" or "));
-        var elsewhere =
-                unreported.isEmpty()
-                        ? "any that no replica has any more"
-                        : "any that only node " + unreported + " has";
+        if (unreported.isEmpty()) {
+            var caveat = "the reported logs cannot show records that all replicas have lost";
+            return preview.getMinLostRecords() > 0
+                    ? "at least %d committed record(s); %s"
+                            .formatted(preview.getMinLostRecords(), caveat)
+                    : "unknown; no committed record is known to be missing, but " + caveat;
+        }
+        var elsewhere = "any that only node " + unreported + " has";
         return preview.getMinLostRecords() > 0
                 ? "at least %d committed record(s), and %s"
                         .formatted(preview.getMinLostRecords(), elsewhere)

@@ -346,7 +346,9 @@ final class TopicCommand extends Subcommand.Group {
     /// `weir topic delete`.
     @Command(
             name = "delete",
-            description = "Deletes a topic and all of its records. This cannot be undone.",
+            description =
+                    "Deletes a topic and all of its records, including those in quarantine (see"
+                            + " 'weir quarantine list'). This cannot be undone.",
             footer = {"", "Examples:", "  weir topic delete orders"})
     static final class Delete extends ClientCommand {
         @Parameters(paramLabel = "TOPIC")

@@ -239,7 +239,7 @@ public final class QuarantineService {
         return new ApiException(
                 ApiError.badField(
                         "id",
-                        "there is no quarantine entry %s; 'weir quarantine list' shows the ids"
+                        "%s matches no quarantine entry; 'weir quarantine list' shows the ids"
                                 .formatted(MessageSanitizer.quote(id))));
     }
 

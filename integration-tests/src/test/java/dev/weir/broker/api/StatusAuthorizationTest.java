@@ -307,7 +307,7 @@ class StatusAuthorizationTest {
         for (var entry : entries) {
             var read = QuarantineCodec.callRead(peers, 1, VIEWER, entry.id(), start);
             if (entry.topic().equals("secret")) {
-                assertThatThrownBy(read::join).hasMessageContaining("there is no quarantine entry");
+                assertThatThrownBy(read::join).hasMessageContaining("matches no quarantine entry");
             } else {
                 assertDenied(read);
             }

@@ -29,7 +29,8 @@ public final class PartitionLossFinding {
                                         + " began without a replica that was known to have all"
                                         + " committed records")
                         .withAdvice(
-                                "restore or produce again what is missing; "
+                                "look for the missing records with 'weir quarantine list', and"
+                                        + " restore or produce again what is missing; "
                                         + acknowledgeAdvice(facts.image(), options)));
     }
 

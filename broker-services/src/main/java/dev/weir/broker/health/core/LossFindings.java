@@ -49,7 +49,8 @@ final class LossFindings {
                                 ? "Partition " + name + problem
                                 : count + problem + ", " + name + " among them",
                         "A leader was elected although no replica was known to have all committed"
-                                + " records. Restore or produce again what is missing. "
+                            + " records. Look for the missing records with 'weir quarantine list',"
+                            + " and restore or produce again what is missing. "
                                 + remedy);
         return example.isPresent()
                 ? finding.withCommand(PREVIEW_COMMAND)
