@@ -413,6 +413,7 @@ public final class ServiceWiring implements AutoCloseable {
                                 router,
                                 access),
                         offsets,
+                        electionPreviews::tails,
                         peers);
         var consumeStreams =
                 new ConsumeStreamFactory(

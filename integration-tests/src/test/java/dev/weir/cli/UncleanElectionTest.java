@@ -15,6 +15,9 @@ import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
 
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -22,6 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 
 /// Tests an unclean election as an operator runs it: the preview, the confirmation, the finding
 /// that follows and its acknowledgement.
@@ -99,6 +105,57 @@ class UncleanElectionTest {
     }
 
     @Test
+    void groupsResumeWhereTheLogDiverged() throws Exception {
+        produce(1);
+        consume("behind", 1);
+        produce(2);
+        operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
+        cluster.stop(3);
+        awaitExplanation("in sync 2 of");
+        produce(2);
+        consume("ahead", 5);
+        var partition = new TopicPartition("t", 0);
+        Map<String, Object> config =
+                Map.of("bootstrap.servers", operator.address(1, Listener.CLIENT).toString());
+        try (var admin = Admin.create(config)) {
+            var withEpoch = new OffsetAndMetadata(5, Optional.of(0), "");
+            admin.alterConsumerGroupOffsets("kafka", Map.of(partition, withEpoch)).all().get();
+            admin.alterConsumerGroupOffsets("no-epoch", Map.of(partition, new OffsetAndMetadata(5)))
+                    .all()
+                    .get();
+        }
+        cluster.stop(2);
+        cluster.start(3);
+        awaitExplanation("would elect node 3");
+        operator.run(ELECT + " --yes").succeeded();
+        produce(4);
+        cluster.start(2);
+        operator.awaitHealthyExceptFor(
+                "TOO_FEW_VOTERS", "POSSIBLE_DATA_LOSS", "RECORDS_QUARANTINED");
+
+        var resumesAt = Map.of("behind", 1L, "ahead", 3L, "kafka", 3L, "no-epoch", 5L);
+        try (var admin = Admin.create(config);
+                var client = WeirClient.connect(cluster.bootstrap())) {
+            for (var each : resumesAt.entrySet()) {
+                var offsets = admin.listConsumerGroupOffsets(each.getKey());
+                assertThat(offsets.partitionsToOffsetAndMetadata().get())
+                        .extractingByKey(partition)
+                        .extracting(OffsetAndMetadata::offset)
+                        .as(each.getKey())
+                        .isEqualTo(each.getValue());
+                assertThat(client.admin().listGroupOffsets(each.getKey(), Set.of()).values())
+                        .containsExactly(each.getValue());
+                var described = client.admin().describeGroup(each.getKey()).partitions().getFirst();
+                assertThat(described.committedOffset()).hasValue(each.getValue());
+            }
+            consume("ahead", 1);
+            assertThat(client.admin().listGroupOffsets("ahead", Set.of()).values())
+                    .containsExactly(4L);
+        }
+        assertThat(explain()).contains("check the partition's consumer groups");
+    }
+
+    @Test
     void lostCommitMarkerIsWrittenAgain() {
         operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
         var viaNode1 =
@@ -144,6 +201,10 @@ class UncleanElectionTest {
         operator.awaitReady();
         assertThat(operator.run("cluster acknowledge-loss").succeeded())
                 .contains("no unacknowledged loss");
+    }
+
+    private void consume(String group, int count) {
+        operator.run("consume t --group " + group + " --max-records " + count).succeeded();
     }
 
     private String explain() {

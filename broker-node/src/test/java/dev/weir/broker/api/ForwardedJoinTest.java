@@ -192,6 +192,7 @@ class ForwardedJoinTest {
                         new GroupService(
                                 new GroupRouter(SELF, groups, source, leaders, access),
                                 null,
+                                null,
                                 new PeerClient(
                                         nodeId -> Optional.ofNullable(channels.get(nodeId)))),
                         new UnaryCallExecutor("group", Runnable::run, TestResources.create()),

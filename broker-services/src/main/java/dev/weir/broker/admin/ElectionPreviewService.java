@@ -122,7 +122,9 @@ public record ElectionPreviewService(
                 .thenApply(_ -> tails);
     }
 
-    private CompletableFuture<Map<TopicIdPartition, LogTail>> tails(
+    /// Like [#localTails], for any node and with this node's permissions. Fails if the node does
+    /// not respond within two seconds.
+    public CompletableFuture<Map<TopicIdPartition, LogTail>> tails(
             int node, List<TopicIdPartition> partitions) {
         var self = RequestContext.ofNode(nodeId).withDeadline(StreamTimer.nowMs() + TIMEOUT_MS);
         return node == nodeId

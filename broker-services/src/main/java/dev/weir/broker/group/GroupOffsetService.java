@@ -51,17 +51,21 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// Reads, commits and deletes the offsets of consumer groups, for all protocols. As in Kafka,
-/// reading an offset requires DESCRIBE on its topic, and changing one requires READ.
+/// reading an offset requires DESCRIBE on its topic, and changing one requires READ. Offsets are
+/// returned as the [CommittedOffsetValidator] corrects them.
 ///
 /// [#alter], [#fetchStable] and [#commitInTransaction] can be used on any node. For the other
 /// requests, and for threading and errors, see [GroupService].
 public final class GroupOffsetService {
     private final GroupRouter router;
     private final RemoteGroupClient remote;
+    private final CommittedOffsetValidator validator;
 
-    GroupOffsetService(GroupRouter router, RemoteGroupClient remote) {
+    GroupOffsetService(
+            GroupRouter router, RemoteGroupClient remote, CommittedOffsetValidator validator) {
         this.router = router;
         this.remote = remote;
+        this.validator = validator;
     }
 
     /// An offset to commit for one partition.
@@ -134,14 +138,21 @@ public final class GroupOffsetService {
                                 : new GroupEvent.OffsetFetch(id);
         return router.authorize(caller, Operation.DESCRIBE, group)
                 .thenCompose(_ -> router.submitUncharged(group, caller, event))
-                .<GroupOffsets>thenApply(
+                .thenCompose(
                         effect -> {
                             var response = (GroupEffect.OffsetFetchResponse) effect;
                             var unstable =
                                     requiresStable
                                             ? response.pending()
                                             : Collections.<TopicIdPartition>emptySortedSet();
-                            return part -> select(response.offsets(), unstable, part, caller);
+                            return validator
+                                    .validate(group, response.offsets())
+                                    .<GroupOffsets>thenApply(
+                                            offsets ->
+                                                    part ->
+                                                            select(
+                                                                    offsets, unstable, part,
+                                                                    caller));
                         });
     }
 
@@ -214,14 +225,16 @@ public final class GroupOffsetService {
                 ids.isEmpty() ? requested(null, caller) : ids::contains;
         return router.submitUncharged(
                         group, caller, id -> new GroupEvent.StableOffsetFetch(id, isRequested))
-                .thenApply(
+                .thenCompose(
                         effect -> {
                             var response = (GroupEffect.OffsetFetchResponse) effect;
                             if (response.pending().stream().anyMatch(isRequested)) {
                                 throw new ApiException(
                                         GroupApiErrors.of(GroupError.OFFSETS_PENDING, group));
                             }
-                            return fetched(response.offsets(), isRequested);
+                            return validator
+                                    .validate(group, response.offsets())
+                                    .thenApply(offsets -> fetched(offsets, isRequested));
                         });
     }
 
@@ -364,7 +377,8 @@ public final class GroupOffsetService {
                         _ -> {
                             var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
                             for (var each : commit.offsets()) {
-                                offsets.put(partition(each.partition, caller), each.offset);
+                                var id = partition(each.partition, caller);
+                                offsets.put(id, validator.withCurrentEpoch(id, each.offset));
                                 GroupApiErrors.requireOffset(each.offset);
                             }
                             // Nobody needs the offsets of a topic that is deleted meanwhile.

@@ -46,13 +46,19 @@ public final class GroupService {
     private final GroupRouter router;
     private final OffsetLookupService bounds;
     private final RemoteGroupClient remote;
+    private final CommittedOffsetValidator validator;
     private final GroupOffsetService offsets;
 
-    public GroupService(GroupRouter router, OffsetLookupService bounds, PeerClient peers) {
+    public GroupService(
+            GroupRouter router,
+            OffsetLookupService bounds,
+            CommittedOffsetValidator.LogTails tails,
+            PeerClient peers) {
         this.router = router;
         this.bounds = bounds;
         this.remote = new RemoteGroupClient(peers);
-        this.offsets = new GroupOffsetService(router, remote);
+        this.validator = new CommittedOffsetValidator(router.metadata(), tails);
+        this.offsets = new GroupOffsetService(router, remote, validator);
     }
 
     public GroupOffsetService offsets() {
@@ -160,6 +166,11 @@ public final class GroupService {
     public CompletableFuture<VisibleGroup> describeLocal(String group, RequestContext caller) {
         return router.authorize(caller, Operation.DESCRIBE, group)
                 .thenCompose(_ -> router.snapshot(group, caller))
+                .thenCompose(
+                        found ->
+                                validator
+                                        .validate(group, found.offsets())
+                                        .thenApply(found::withOffsets))
                 .thenApply(
                         found ->
                                 VisibleGroup.of(
@@ -221,7 +232,7 @@ public final class GroupService {
 
     /// Opens the stream of a member whose assignment the coordinator pushes.
     public MemberStream openMemberStream(RequestContext caller, MemberStream.Listener listener) {
-        return new RoutedMemberStream(router, remote, caller, listener);
+        return new RoutedMemberStream(router, remote, validator, caller, listener);
     }
 
     /// Handles a heartbeat of the consumer protocol (KIP-848), in which the coordinator assigns the

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /// The coordinator's end of a member's stream. Converts requests to coordinator events, and effects
@@ -32,6 +33,7 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
     private static final int MAX_PENDING_COMMITS = 64;
 
     private final GroupRouter router;
+    private final CommittedOffsetValidator validator;
     private final String group;
     private final RequestContext caller;
     private final ResourceOwner owner;
@@ -40,13 +42,18 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
     private final long streamId;
     private int pendingCommits;
 
+    /// Completes when all earlier responses are sent. Used only on the coordinator thread.
+    private CompletableFuture<?> lastResponse = CompletableFuture.completedFuture(null);
+
     LocalMemberStream(
             GroupRouter router,
+            CommittedOffsetValidator validator,
             String group,
             RequestContext caller,
             Listener listener,
             Executor executor) {
         this.router = router;
+        this.validator = validator;
         this.group = group;
         this.caller = caller;
         this.owner = caller.owner();
@@ -89,11 +96,9 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
             // The coordinator checks that the member owns the partition. Offsets for unknown topic
             // names are dropped, because nobody needs the offsets of a deleted topic.
             topicId(each.partition().topic())
+                    .map(id -> new TopicIdPartition(id, each.partition().number()))
                     .ifPresent(
-                            id ->
-                                    offsets.put(
-                                            new TopicIdPartition(id, each.partition().number()),
-                                            each.offset()));
+                            id -> offsets.put(id, validator.withCurrentEpoch(id, each.offset())));
         }
         return new GroupEvent.Committed(streamId, commit.requestId(), commit.epoch(), offsets);
     }
@@ -138,20 +143,37 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
     @Override
     public void onEffect(GroupEffect effect) {
         switch (effect) {
-            case GroupEffect.Assigned assigned -> listener.onAssigned(assigned);
-            case GroupEffect.StreamCommitResponse(_, long requestId, var rejected) -> {
-                executor.execute(() -> pendingCommits--);
-                listener.onCommitted(
-                        requestId,
-                        rejected.isEmpty() ? Optional.empty() : Optional.of(notOwned(rejected)));
+            case GroupEffect.Assigned assigned -> {
+                var validated = validator.validate(group, assigned);
+                lastResponse = CompletableFuture.allOf(lastResponse, validated);
+                respond(() -> listener.onAssigned(validated.join()));
             }
-            case GroupEffect.StreamEnded(_, var reason) ->
-                    listener.onEnded(
-                            Optional.of(router.coordinator().toApiError(reason, group, owner)));
-            case GroupEffect.MemberLeft _ -> listener.onEnded(Optional.empty());
+            case GroupEffect.StreamCommitResponse(_, long requestId, var rejected) -> {
+                Optional<ApiError> error =
+                        rejected.isEmpty() ? Optional.empty() : Optional.of(notOwned(rejected));
+                respond(
+                        () -> {
+                            executor.execute(() -> pendingCommits--);
+                            listener.onCommitted(requestId, error);
+                        });
+            }
+            case GroupEffect.StreamEnded(_, var reason) -> {
+                var error = router.coordinator().toApiError(reason, group, owner);
+                respond(() -> listener.onEnded(Optional.of(error)));
+            }
+            case GroupEffect.MemberLeft _ -> respond(() -> listener.onEnded(Optional.empty()));
             case GroupEffect.Response _, GroupEffect.SendMessage _ ->
                     throw new IllegalStateException(
                             "unexpected effect for a member stream: " + effect);
+        }
+    }
+
+    /// Sends a response in order, after any assignment whose offsets are still being validated.
+    private void respond(Runnable response) {
+        if (lastResponse.isDone()) {
+            response.run();
+        } else {
+            lastResponse = lastResponse.whenComplete((_, _) -> response.run());
         }
     }
 

@@ -38,6 +38,7 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
 
     private final GroupRouter router;
     private final RemoteGroupClient remote;
+    private final CommittedOffsetValidator validator;
     private final RequestContext caller;
     private final Listener listener;
     private final SerialExecutor executor = new SerialExecutor(Runnable::run);
@@ -56,10 +57,12 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
     RoutedMemberStream(
             GroupRouter router,
             RemoteGroupClient remote,
+            CommittedOffsetValidator validator,
             RequestContext caller,
             Listener listener) {
         this.router = router;
         this.remote = remote;
+        this.validator = validator;
         this.caller = caller;
         this.listener = listener;
     }
@@ -209,7 +212,8 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
         attempt = next;
         upstream =
                 next.isLocal()
-                        ? new LocalMemberStream(router, join.group(), caller, responses, this::run)
+                        ? new LocalMemberStream(
+                                router, validator, join.group(), caller, responses, this::run)
                         : remote.join(next.nodeId(), caller, join.group(), responses).orElse(null);
         if (upstream == null) {
             next.onDisconnected();

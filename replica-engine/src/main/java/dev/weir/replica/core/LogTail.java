@@ -28,6 +28,15 @@ public record LogTail(long endOffset, long highWatermark, LeaderEpochHistory epo
         return epochs.latestEpoch().orElse(-1);
     }
 
+    /// Returns the offset at which the first later epoch starts, or else the log end offset. For an
+    /// epoch before those in [#epochs], this is an upper bound of its end.
+    public long endOfEpoch(int leaderEpoch) {
+        return epochs.entries().stream()
+                .filter(entry -> entry.leaderEpoch() > leaderEpoch)
+                .mapToLong(LeaderEpochHistory.Entry::startOffset)
+                .reduce(endOffset, Math::min);
+    }
+
     /// Returns the number of offsets below this high watermark that `other` lacks, because it ends
     /// before them or has records of another epoch there. A divergence is found only where both
     /// epoch lists reach, so the result is a lower bound.

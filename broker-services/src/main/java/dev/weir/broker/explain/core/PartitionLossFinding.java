@@ -30,7 +30,9 @@ public final class PartitionLossFinding {
                                         + " committed records")
                         .withAdvice(
                                 "look for the missing records with 'weir quarantine list', and"
-                                        + " restore or produce again what is missing; "
+                                    + " restore or produce again what is missing; reset the"
+                                    + " consumer groups that had read the lost records, or they may"
+                                    + " skip new ones; "
                                         + acknowledgeAdvice(facts.image(), options)));
     }
 

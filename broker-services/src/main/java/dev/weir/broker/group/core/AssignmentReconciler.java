@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
@@ -265,6 +266,7 @@ final class AssignmentReconciler {
                 committed == null || !committed.isPosition()
                         ? OptionalLong.empty()
                         : OptionalLong.of(committed.offset()),
+                committed == null ? OptionalInt.empty() : committed.leaderEpoch(),
                 contents.isCreatedAfterSubscription(topic, partition));
     }
 }

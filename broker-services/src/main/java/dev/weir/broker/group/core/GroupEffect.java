@@ -9,7 +9,9 @@ import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -42,19 +44,47 @@ public sealed interface GroupEffect extends CoordinatorShard.Effect {
             long epoch,
             List<AssignedPartition> partitions,
             boolean isStandby)
-            implements GroupEffect {}
+            implements GroupEffect {
+
+        /// Returns this assignment with committed offsets that do not exceed the given ones.
+        public Assigned withOffsetsAtMost(Map<TopicIdPartition, Long> limits) {
+            var limited =
+                    partitions.stream()
+                            .map(
+                                    each ->
+                                            each.atMost(
+                                                    limits.getOrDefault(
+                                                            each.partition(), Long.MAX_VALUE)))
+                            .toList();
+            return new Assigned(recipient, memberId, epoch, limited, isStandby);
+        }
+    }
 
     /// One partition of an assignment.
     ///
     /// @param topic the topic name
     /// @param committedOffset the offset to resume at; empty if the group has not committed one
+    /// @param committedEpoch the leader epoch of that commit, if known; not sent to other nodes
     /// @param isCreatedAfterSubscription whether the partition was created after the group first
     ///   subscribed to its topic; if so, and nothing is committed, it is read from its first record
     record AssignedPartition(
             String topic,
             TopicIdPartition partition,
             OptionalLong committedOffset,
-            boolean isCreatedAfterSubscription) {}
+            OptionalInt committedEpoch,
+            boolean isCreatedAfterSubscription) {
+
+        private AssignedPartition atMost(long limit) {
+            return committedOffset.orElse(-1) <= limit
+                    ? this
+                    : new AssignedPartition(
+                            topic,
+                            partition,
+                            OptionalLong.of(limit),
+                            committedEpoch,
+                            isCreatedAfterSubscription);
+        }
+    }
 
     /// The response to a commit sent on a member's stream.
     ///

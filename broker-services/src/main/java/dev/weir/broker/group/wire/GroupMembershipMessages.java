@@ -34,6 +34,7 @@ import dev.weir.metadata.codec.MetadataProtoConverter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 
@@ -244,6 +245,7 @@ public final class GroupMembershipMessages {
                 message.hasCommittedOffset()
                         ? OptionalLong.of(message.getCommittedOffset())
                         : OptionalLong.empty(),
+                OptionalInt.empty(),
                 message.getCreatedAfterSubscription());
     }
 }

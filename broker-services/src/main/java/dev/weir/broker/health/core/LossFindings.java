@@ -50,7 +50,8 @@ final class LossFindings {
                                 : count + problem + ", " + name + " among them",
                         "A leader was elected although no replica was known to have all committed"
                             + " records. Look for the missing records with 'weir quarantine list',"
-                            + " and restore or produce again what is missing. "
+                            + " and restore or produce again what is missing. Reset the consumer"
+                            + " groups that had read the lost records, or they may skip new ones. "
                                 + remedy);
         return example.isPresent()
                 ? finding.withCommand(PREVIEW_COMMAND)

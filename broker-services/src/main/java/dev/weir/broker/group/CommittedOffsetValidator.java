@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group;
+
+import dev.weir.broker.group.core.CommittedOffset;
+import dev.weir.broker.group.core.GroupEffect;
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.LogTail;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Validates committed offsets against the leader's log before a consumer resumes at them, like a
+/// Kafka consumer does (KIP-320).
+///
+/// After an unclean election, new records take the offsets of the lost ones. An offset whose leader
+/// epoch is below the partition's last unclean epoch is therefore lowered to the end of its epoch
+/// in the leader's log. The stored offset does not change. An offset is returned as it is if it has
+/// no epoch, or if the leader is unavailable, so that one partition cannot stop a whole group.
+///
+/// Thread-safe; never blocks. Results do not fail, and are complete on return unless a leader must
+/// be asked.
+public final class CommittedOffsetValidator {
+    private static final Logger LOG = LoggerFactory.getLogger(CommittedOffsetValidator.class);
+
+    /// Reads the ends of a node's logs.
+    @FunctionalInterface
+    public interface LogTails {
+
+        /// @return omits the logs that the node cannot use; fails if it does not respond in time
+        CompletableFuture<Map<TopicIdPartition, LogTail>> read(
+                int nodeId, List<TopicIdPartition> partitions);
+    }
+
+    private final MetadataSource metadata;
+    private final LogTails tails;
+
+    CommittedOffsetValidator(MetadataSource metadata, LogTails tails) {
+        this.metadata = metadata;
+        this.tails = tails;
+    }
+
+    /// Adds the partition's current leader epoch to an offset that a gRPC consumer commits, because
+    /// that API has no field for the epoch. The consumed records are from this epoch or an earlier
+    /// one, unless the metadata is behind, which can only make a later rewind too long.
+    CommittedOffset withCurrentEpoch(TopicIdPartition partition, CommittedOffset offset) {
+        return metadata.image()
+                .topics()
+                .partition(partition)
+                .map(
+                        state ->
+                                new CommittedOffset(
+                                        offset.offset(),
+                                        OptionalInt.of(state.leaderEpoch()),
+                                        offset.metadata(),
+                                        offset.committedAtMs()))
+                .orElse(offset);
+    }
+
+    /// Returns the offsets at which consumers resume.
+    CompletableFuture<SortedMap<TopicIdPartition, CommittedOffset>> validate(
+            String group, SortedMap<TopicIdPartition, CommittedOffset> offsets) {
+        var epochs = new HashMap<TopicIdPartition, Integer>();
+        offsets.forEach(
+                (id, offset) -> offset.leaderEpoch().ifPresent(epoch -> epochs.put(id, epoch)));
+        return epochEnds(group, epochs).thenApply(ends -> limit(offsets, ends));
+    }
+
+    private static SortedMap<TopicIdPartition, CommittedOffset> limit(
+            SortedMap<TopicIdPartition, CommittedOffset> offsets,
+            Map<TopicIdPartition, Long> ends) {
+        if (ends.isEmpty()) {
+            return offsets;
+        }
+        var limited = new TreeMap<>(offsets);
+        limited.replaceAll((id, offset) -> offset.atMost(ends.getOrDefault(id, Long.MAX_VALUE)));
+        return limited;
+    }
+
+    /// Returns the assignment with the offsets at which its member resumes.
+    CompletableFuture<GroupEffect.Assigned> validate(String group, GroupEffect.Assigned assigned) {
+        var epochs = new HashMap<TopicIdPartition, Integer>();
+        for (var each : assigned.partitions()) {
+            each.committedEpoch().ifPresent(epoch -> epochs.put(each.partition(), epoch));
+        }
+        return epochEnds(group, epochs).thenApply(assigned::withOffsetsAtMost);
+    }
+
+    /// Returns the end offsets of those epochs that an unclean election has followed.
+    private CompletableFuture<Map<TopicIdPartition, Long>> epochEnds(
+            String group, Map<TopicIdPartition, Integer> epochs) {
+        var topics = metadata.image().topics();
+        var suspect = new HashMap<TopicIdPartition, Integer>();
+        var byLeader = new HashMap<Integer, List<TopicIdPartition>>();
+        epochs.forEach(
+                (id, epoch) -> {
+                    var state = topics.partition(id).orElse(null);
+                    if (state != null && epoch < state.uncleanEpoch()) {
+                        suspect.put(id, epoch);
+                        if (state.leader().isPresent()) {
+                            byLeader.computeIfAbsent(
+                                            state.leader().getAsInt(), _ -> new ArrayList<>())
+                                    .add(id);
+                        }
+                    }
+                });
+        var found = new ConcurrentHashMap<TopicIdPartition, LogTail>();
+        var lookups = new ArrayList<CompletableFuture<?>>();
+        byLeader.forEach(
+                (node, ids) -> lookups.add(tails.read(node, ids).thenAccept(found::putAll)));
+        return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
+                .handle((_, _) -> endsOf(group, suspect, found));
+    }
+
+    private static Map<TopicIdPartition, Long> endsOf(
+            String group,
+            Map<TopicIdPartition, Integer> epochs,
+            Map<TopicIdPartition, LogTail> found) {
+        var ends = new HashMap<TopicIdPartition, Long>();
+        epochs.forEach(
+                (id, epoch) -> {
+                    var tail = found.get(id);
+                    if (tail != null) {
+                        ends.put(id, tail.endOfEpoch(epoch));
+                    }
+                });
+        if (ends.size() < epochs.size()) {
+            LOG.warn(
+                    "Cannot validate {} offset(s) that group {} committed before an unclean"
+                            + " election, because their leaders are unavailable; a consumer that"
+                            + " resumes now may skip records",
+                    epochs.size() - ends.size(),
+                    group);
+        }
+        return ends;
+    }
+}
