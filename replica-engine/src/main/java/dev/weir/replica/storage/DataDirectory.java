@@ -383,10 +383,17 @@ public final class DataDirectory implements AutoCloseable {
 
     /// Leaves the directory unlocked if it fails, so that it can be repeated.
     private static DataDirectory create(
-            DataDirectoryConfig config, Environment environment, StorageExecutors threads, LongSupplier nonces) {
+            DataDirectoryConfig config,
+            Environment environment,
+            StorageExecutors threads,
+            LongSupplier nonces) {
         var logs =
                 LogDirectory.open(
-                        environment.disk(), config.path(), config.budgets(), threads.background(), nonces);
+                        environment.disk(),
+                        config.path(),
+                        config.budgets(),
+                        threads.background(),
+                        nonces);
         try {
             return new DataDirectory(config, environment, threads, logs);
         } catch (RuntimeException e) {

@@ -513,7 +513,8 @@ class DataDirectoryTest {
             directory.partitions().apply(2, List.of(added(0)));
             var follower = (LocalPartition) partition(directory, 0);
             var open = opened.join();
-            follower.receive(2, open.lane(), new ReplicaMessage.Diverged(open.session(), 3, -1, 0, false));
+            follower.receive(
+                    2, open.lane(), new ReplicaMessage.Diverged(open.session(), 3, -1, 0, false));
             await().until(() -> follower.status().isAheadOfLeader());
 
             directory.partitions().apply(3, List.of(reassigned(0)));
