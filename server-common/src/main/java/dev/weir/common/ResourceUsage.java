@@ -37,9 +37,13 @@ public record ResourceUsage(
     /// Returns the total of a resource whose parts have separate limits. An owner's amount includes
     /// only the parts in which it is among the largest.
     public static ResourceUsage sum(String resource, long limitBytes, List<ResourceUsage> parts) {
+        long usedBytes = 0;
+        for (var part : parts) {
+            usedBytes += part.usedBytes();
+        }
         return new ResourceUsage(
                 resource,
-                parts.stream().mapToLong(ResourceUsage::usedBytes).sum(),
+                usedBytes,
                 limitBytes,
                 merge(parts, ResourceUsage::owners).largestOwners(MAX_LISTED),
                 merge(parts, ResourceUsage::clientIds).largestClientIds(MAX_LISTED));
