@@ -14,7 +14,6 @@ import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.LeaderRouting;
-import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
@@ -98,7 +97,7 @@ class LargeRecordTest {
     void createTopic() {
         client = WeirClient.connect(address(1) + "," + address(2) + "," + address(3));
         var configs = Map.of("max.message.bytes", String.valueOf(32 << 20));
-        client.admin().createTopic(new NewTopic(topic, 1, 3, configs), false);
+        cluster.createTopic(topic, 1, configs);
         cluster.awaitMetadataSync();
         leader = client.admin().describeTopic(topic).partitions().getFirst().replicas().getFirst();
     }

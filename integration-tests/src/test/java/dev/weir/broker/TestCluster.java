@@ -433,8 +433,17 @@ public final class TestCluster implements AutoCloseable {
     /// Creates a topic. The controller may change at any time, so the request is retried, and
     /// `ALREADY_EXISTS` on a retry counts as success.
     public void createTopic(String name, int partitions) {
+        createTopic(name, partitions, Map.of());
+    }
+
+    /// Like [#createTopic(String, int)], with a configuration.
+    public void createTopic(String name, int partitions, Map<String, String> configs) {
         var request =
-                CreateTopicRequest.newBuilder().setName(name).setPartitions(partitions).build();
+                CreateTopicRequest.newBuilder()
+                        .setName(name)
+                        .setPartitions(partitions)
+                        .putAllConfigs(configs)
+                        .build();
         change(admin -> admin.createTopic(request), Status.Code.ALREADY_EXISTS);
     }
 
