@@ -202,14 +202,14 @@ final class ClusterMutations {
                                             + "            throw new"
                                             + " LogException.CorruptLogException(\n"
                                             + "                    files.log(base),")
-                            .withLikelySeed(28),
+                            .withLikelySeed(224),
                     new Mutation(
                                     "a quarantined log is not replicated again",
                                     "H M",
                                     "replica-engine/src/main/java/dev/weir/replica/recovery/QuarantinePolicy.java",
                                     "return assignment.leaderId() != PartitionAssignment.NO_LEADER",
                                     "return assignment.leaderId() < PartitionAssignment.NO_LEADER")
-                            .withLikelySeed(760),
+                            .withLikelySeed(224),
                     inController(
                                     "a wiped directory keeps its membership",
                                     "Q",
@@ -240,7 +240,7 @@ final class ClusterMutations {
                                     "return logEnd >= committedEnd || epochBefore(committedEnd) <"
                                             + " committed.uncleanEpoch();",
                                     "return logEnd >= 0 || epochBefore(committedEnd) < 0;")
-                            .withLikelySeed(75),
+                            .withLikelySeed(742),
                     inController(
                                     "an older copy of a directory keeps its membership",
                                     "Q A1",

@@ -51,11 +51,12 @@ final class CoordinatorMutations {
                                     + " owner.onFailure(outcome.toString());",
                             "appendFrom(records, from)); } default -> owner.onCommitted();"),
                     inCoordinator(
-                            "a rejected batch is not sent again",
-                            "K M O",
-                            "CoordinatorLog",
-                            "() -> appendFrom(records, from)",
-                            "() -> appendFrom(records, from + count)"),
+                                    "a rejected batch is not sent again",
+                                    "K M O",
+                                    "CoordinatorLog",
+                                    "() -> appendFrom(records, from)",
+                                    "() -> appendFrom(records, from + count)")
+                            .withLikelySeed(12),
                     inCoordinator(
                             "the log is reloaded while an append may still be committed",
                             "K M O",

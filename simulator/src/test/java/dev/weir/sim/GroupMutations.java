@@ -34,13 +34,14 @@ final class GroupMutations {
                             "onDisconnected(time.nowMs() + settings.sessionTimeoutMs())",
                             "onDisconnected(time.nowMs())"),
                     inGroup(
-                            "a member's replaced stream is still accepted",
-                            "P",
-                            "MemberSessions",
-                            "            memberByStream.remove(session.stream());\n"
-                                    + "        }\n"
-                                    + "        session.onConnected(stream);",
-                            "        }\n        session.onConnected(stream);"),
+                                    "a member's replaced stream is still accepted",
+                                    "P",
+                                    "MemberSessions",
+                                    "            memberByStream.remove(session.stream());\n"
+                                            + "        }\n"
+                                            + "        session.onConnected(stream);",
+                                    "        }\n        session.onConnected(stream);")
+                            .withLikelySeed(14),
                     inGroup(
                             "a member's removal is not written to the log",
                             "O M",
@@ -76,12 +77,13 @@ final class GroupMutations {
                                     "")
                             .withLikelySeed(233),
                     inClient(
-                            "a consumer acknowledges a revocation while its application still reads"
-                                    + " the partition",
-                            "O K",
-                            "GroupMemberCore",
-                            "assigned.containsAll(owned) && ",
-                            ""),
+                                    "a consumer acknowledges a revocation while its application"
+                                            + " still reads the partition",
+                                    "O K",
+                                    "GroupMemberCore",
+                                    "assigned.containsAll(owned) && ",
+                                    "")
+                            .withLikelySeed(27),
                     inClient(
                             "a consumer acknowledges before its last commit is stored",
                             "K",

@@ -11,11 +11,12 @@ final class JournalMutations {
     static final List<Mutation> QUICK =
             List.of(
                     inLog(
-                            "the recovery point includes journaled records",
-                            "RECOVERY",
-                            "SegmentedLog",
-                            "Math.min(durableEnd, journaled.flushedEndOffset())",
-                            "durableEnd"),
+                                    "the recovery point includes journaled records",
+                                    "RECOVERY",
+                                    "SegmentedLog",
+                                    "Math.min(durableEnd, journaled.flushedEndOffset())",
+                                    "durableEnd")
+                            .withLikelySeed(16),
                     inLog(
                             "an entry is replayed into any segment of its name",
                             "CONTENT LOST RECOVERY ALARM",

@@ -45,7 +45,7 @@ final class MistakeMutations {
                                     "RegisterBrokerDecider",
                                     "if (possiblyIncomplete.contains(directory))",
                                     "if (false)")
-                            .withLikelySeed(197),
+                            .withLikelySeed(230),
                     inReplica(
                                     "a log that has missed a removed tombstone is continued",
                                     "REPLICAS_DIFFER",

@@ -49,7 +49,7 @@ final class ReassignmentMutations {
                                     "PreferredLeaderBalancer",
                                     "&& !state.isReassigning()",
                                     "")
-                            .withLikelySeed(7),
+                            .withLikelySeed(6),
                     inController(
                             "completes before the new replicas are in sync",
                             "K3",
@@ -62,7 +62,7 @@ final class ReassignmentMutations {
                                     STAGE,
                                     "return Math.max(minInsync,",
                                     "return Math.max(1,")
-                            .withLikelySeed(4),
+                            .withLikelySeed(10),
                     inController(
                             "gives up an in-sync replica for one that is down",
                             "K3",
@@ -113,17 +113,18 @@ final class ReassignmentMutations {
                                     """)
                             .withLikelySeed(56),
                     inReplica(
-                            "the maximal ISR drops a replica before its removal",
-                            "Q",
-                            "LeaderState",
-                            "advance(endsOf(proposals.maximalIsr()),",
-                            """
-                            advance(endsOf(proposals.maximalIsr().stream()
-                                    .filter(node -> node == context.nodeId()
-                                            || committed.isr().size() <= 3
-                                            || node != (int) committed.replicaIds().getFirst())
-                                    .toList()),\
-                            """),
+                                    "the maximal ISR drops a replica before its removal",
+                                    "Q",
+                                    "LeaderState",
+                                    "advance(endsOf(proposals.maximalIsr()),",
+                                    """
+                                    advance(endsOf(proposals.maximalIsr().stream()
+                                            .filter(node -> node == context.nodeId()
+                                                    || committed.isr().size() <= 3
+                                                    || node != (int) committed.replicaIds().getFirst())
+                                            .toList()),\
+                                    """)
+                            .withLikelySeed(6),
                     inController(
                                     "cancels without a live original replica in the ISR",
                                     "K5",
@@ -153,11 +154,12 @@ final class ReassignmentMutations {
                                     "rejectIfAssigned(-1, image)")
                             .withLikelySeed(9),
                     new Mutation(
-                            "a node keeps a replica that was removed",
-                            "K7",
-                            APPLIER,
-                            "addRemoved(image, changes);",
-                            ""));
+                                    "a node keeps a replica that was removed",
+                                    "K7",
+                                    APPLIER,
+                                    "addRemoved(image, changes);",
+                                    "")
+                            .withLikelySeed(4));
 
     private ReassignmentMutations() {}
 }

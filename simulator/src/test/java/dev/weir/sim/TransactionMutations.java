@@ -97,7 +97,7 @@ final class TransactionMutations {
                                     "producer/ProducerStates",
                                     "return isIdle(producerId, state, nowMs) &&",
                                     "return nowMs - state.lastAppendMs() >= EXPIRATION_MS ||")
-                            .withLikelySeed(9),
+                            .withLikelySeed(12),
                     // Redpanda 30003.
                     inLog(
                                     "a snapshot omits the open transactions",
@@ -143,7 +143,7 @@ final class TransactionMutations {
                                         + " .overlapping(batch.baseOffset(), batch.nextOffset())"
                                         + " .stream().anyMatch(it -> it.firstOffset() =="
                                         + " batch.baseOffset())")
-                            .withLikelySeed(1),
+                            .withLikelySeed(4),
                     // KAFKA-13727.
                     inLog(
                                     "a pass that ends early drops the aborted index of the rest",
@@ -200,7 +200,7 @@ final class TransactionMutations {
                                     "AssignmentReconciler",
                                     "!contents.isPending(partition)",
                                     "true")
-                            .withLikelySeed(44),
+                            .withLikelySeed(122),
                     // Redpanda 18248. In the current protocol, a transaction without batches has no
                     // state.
                     inTransaction(
@@ -209,7 +209,7 @@ final class TransactionMutations {
                                     "TransactionalIdCoordinator",
                                     "nowMs() + state.instance().timeoutMs()",
                                     "NEVER")
-                            .withLikelySeed(21),
+                            .withLikelySeed(50),
                     inTransaction(
                                     "a release names the leader epoch instead of the registration",
                                     "X1 H",
@@ -218,7 +218,7 @@ final class TransactionMutations {
                                             + " 0",
                                     "participant.registration.leaderEpoch() >"
                                             + " message.registration().leaderEpoch()")
-                            .withLikelySeed(21),
+                            .withLikelySeed(28),
                     inTransaction(
                                     "an initialization does not wait for earlier outcomes",
                                     "S",
