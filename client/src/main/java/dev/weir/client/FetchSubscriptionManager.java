@@ -176,6 +176,18 @@ final class FetchSubscriptionManager {
         resubscribeNow(assignment);
     }
 
+    /// Replaces a partition's subscription, so that the leader validates the position. Keeps the
+    /// node unless it is a read replica, which saves a lookup after an ordinary leader change.
+    void revalidate(PartitionFetchState assignment) {
+        var stream = assignment.replica.address().isEmpty() ? assignment.stream() : null;
+        boolean isForwarded = assignment.hasForwardedSubscription();
+        assignment.replica.clear(System.nanoTime());
+        resubscribeNow(assignment);
+        if (stream != null && assignment.needsSubscription()) {
+            subscribeAt(stream.node(), assignment, isForwarded);
+        }
+    }
+
     /// Resubscribes a partition whose serving node is unresponsive and is not its leader.
     private void leaveStaleNode(PartitionFetchState assignment) {
         assignment.replica.clear(System.nanoTime());

@@ -59,6 +59,9 @@ final class PartitionFetchState {
 
     private int subscriptionId;
 
+    /// Whether the current subscription has had a successful response.
+    private boolean isStarted;
+
     /// The time of the last response or the last idle timeout.
     private long lastReceivedNs = System.nanoTime();
 
@@ -204,6 +207,13 @@ final class PartitionFetchState {
         bufferedBytes = 0;
     }
 
+    /// Returns whether the next response may come from a log that has lost records which this
+    /// reader has received. Only a leader checks that, and only when a subscription starts.
+    boolean isNextResponseUnvalidated() {
+        boolean hasBatches = cursor.lastFetchedEpoch() >= 0 || !buffered.isEmpty();
+        return hasBatches && (isStarted || !replica.address().isEmpty());
+    }
+
     /// Returns whether the partition has no subscription and is ready for one.
     boolean needsSubscription() {
         return stream == null && !isPaused && buffered.isEmpty();
@@ -234,6 +244,7 @@ final class PartitionFetchState {
 
     /// Resets the idle timer and the backoff after a successful response.
     void onSuccess() {
+        isStarted = true;
         lastReceivedNs = System.nanoTime();
         backoff.reset();
         replica.onSuccess();
@@ -261,6 +272,7 @@ final class PartitionFetchState {
     ///   is assigned, otherwise 0
     Subscribe buildSubscribe(int id, ReaderConfig config, int partitionCount) {
         subscriptionId = id;
+        isStarted = false;
         var position = cursor.position();
         var from = position.isPresent() ? StartPosition.at(position.getAsLong()) : start;
         var subscribe =
@@ -279,6 +291,9 @@ final class PartitionFetchState {
         }
         if (cursor.leaderEpoch() >= 0) {
             subscribe.setLeaderEpoch(cursor.leaderEpoch());
+        }
+        if (cursor.lastFetchedEpoch() >= 0) {
+            subscribe.setLastFetchedEpoch(cursor.lastFetchedEpoch());
         }
         replica.addTo(subscribe, System.nanoTime());
         return subscribe.build();

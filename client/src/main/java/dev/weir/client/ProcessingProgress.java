@@ -19,4 +19,12 @@ interface ProcessingProgress {
 
     /// Removes the state of a partition that is no longer assigned.
     default void remove(TopicPartition partition) {}
+
+    /// Returns the lower of the first queued offset and the reader's position, where present. The
+    /// position is lower if the reader has moved back because the log lost records.
+    static OptionalLong lowest(OptionalLong queued, OptionalLong position) {
+        return queued.isPresent() && queued.getAsLong() <= position.orElse(Long.MAX_VALUE)
+                ? queued
+                : position;
+    }
 }

@@ -11,6 +11,8 @@ import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordFormatException;
 
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
 import java.util.Collection;
@@ -34,8 +36,14 @@ import java.util.concurrent.TimeUnit;
 /// polled, so it buffers at most [ReaderConfig#creditBytes] per node. Broken connections are
 /// reopened during polls, and reading resumes at the next offset.
 ///
+/// If a partition loses records that the reader has returned, as in an unclean election, new
+/// records take their offsets. The reader then logs a warning and moves back to where the log
+/// diverged, so offsets can repeat. This requires a batch to have been polled since the last seek.
+///
 /// Not thread-safe, except for [#wakeup] and [#skippedBatches].
 public final class Reader implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Reader.class);
 
     private final ReaderConfig config;
     private final NodeConnections nodes;
@@ -175,7 +183,9 @@ public final class Reader implements AutoCloseable {
 
     /// Advances the position past the batch from [#nextBatch] and returns it undecoded.
     FetchedBatch takeBatch(FetchedBatch fetched) {
-        assignment(fetched.partition()).cursor.advanceTo(fetched.batch().nextOffset());
+        assignment(fetched.partition())
+                .cursor
+                .advanceTo(fetched.batch().nextOffset(), fetched.batch().leaderEpoch());
         return fetched;
     }
 
@@ -186,7 +196,7 @@ public final class Reader implements AutoCloseable {
         boolean isRead = false;
         try {
             var decoded = decoder.decode(fetched);
-            assignment.cursor.advanceTo(decoded.nextOffset());
+            assignment.cursor.advanceTo(decoded.nextOffset(), fetched.batch().leaderEpoch());
             var corruption = decoded.corruption();
             if (corruption != null && decoded.records().isEmpty()) {
                 throw corruption;
@@ -213,7 +223,7 @@ public final class Reader implements AutoCloseable {
         for (var batch = batches.skipIfWithoutRecords();
                 batch != null;
                 batch = batches.skipIfWithoutRecords()) {
-            assignment.cursor.advanceTo(batch.nextOffset());
+            assignment.cursor.advanceTo(batch.nextOffset(), batch.leaderEpoch());
         }
     }
 
@@ -490,6 +500,10 @@ public final class Reader implements AutoCloseable {
                 // A leader with stale metadata may not have a new topic yet. The following leader
                 // lookup determines whether the topic exists.
                 subscriptions.scheduleRetry(assignment);
+            } else if (failure.reason().equals("OFFSET_OUT_OF_RANGE")
+                    && assignment.isNextResponseUnvalidated()) {
+                // A new leader may have a shorter log. If not, the error is repeated.
+                subscriptions.revalidate(assignment);
             } else {
                 subscriptions.onFetchError(assignment, failure);
             }
@@ -498,6 +512,15 @@ public final class Reader implements AutoCloseable {
         if (response.hasPreferredReadReplica()) {
             subscriptions.switchToReplica(assignment, response.getPreferredReadReplica());
             return;
+        }
+        if (response.getLeaderEpoch() > assignment.cursor.leaderEpoch()
+                && assignment.isNextResponseUnvalidated()) {
+            stream.onConsumed(response.getRecordBatches().size());
+            subscriptions.revalidate(assignment);
+            return;
+        }
+        if (response.hasStartOffset()) {
+            rewindIfDiverged(assignment, response.getStartOffset());
         }
         assignment.onSuccess();
         nodes.pendingAttempts().end(assignment);
@@ -526,6 +549,20 @@ public final class Reader implements AutoCloseable {
             } else if (assignment.buffer(next, false) >= config.maxPushBytes()) {
                 subscriptions.suspend(assignment);
             }
+        }
+    }
+
+    /// Follows the start offset of a subscription. There are no batches to discard, because a
+    /// partition subscribes only when it has none buffered.
+    private static void rewindIfDiverged(PartitionFetchState assignment, long startOffset) {
+        long position = assignment.cursor.position().orElse(startOffset);
+        if (assignment.cursor.rewindIfDiverged(startOffset)) {
+            LOG.warn(
+                    "{} has lost records that were already read; moving back from offset {} to"
+                            + " offset {}, where its log diverged",
+                    assignment.partition,
+                    position,
+                    startOffset);
         }
     }
 

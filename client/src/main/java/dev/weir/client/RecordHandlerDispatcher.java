@@ -34,14 +34,26 @@ final class RecordHandlerDispatcher implements ProcessingProgress, AutoCloseable
         @GuardedBy("this")
         final Queue<FetchedBatch> queue = new ArrayDeque<>();
 
-        /// All records below this offset have been processed. Invariant: `processedOffset <=
-        /// dispatchedOffset`.
+        /// All records below this offset have been processed. It exceeds `dispatchedOffset` only
+        /// after the reader has moved back.
         @GuardedBy("this")
         long processedOffset;
 
         /// The end offset (exclusive) of the last batch that was added.
         @GuardedBy("this")
         long dispatchedOffset;
+
+        /// The number of batches to process until the first one after the reader last moved back,
+        /// because the log lost records, is done. Until then, [#rewoundOffset] is unprocessed.
+        @GuardedBy("this")
+        int batchesUntilRewound;
+
+        @GuardedBy("this")
+        long rewoundOffset;
+
+        /// The number of batches that were added and not processed.
+        @GuardedBy("this")
+        int unprocessedBatches;
 
         @GuardedBy("this")
         boolean isRunning;
@@ -56,6 +68,9 @@ final class RecordHandlerDispatcher implements ProcessingProgress, AutoCloseable
 
         /// Returns the offset of the first unprocessed record, or empty if there is none.
         synchronized OptionalLong firstUnprocessedOffset() {
+            if (batchesUntilRewound > 0) {
+                return OptionalLong.of(Math.min(processedOffset, rewoundOffset));
+            }
             return processedOffset < dispatchedOffset
                     ? OptionalLong.of(processedOffset)
                     : OptionalLong.empty();
@@ -106,6 +121,14 @@ final class RecordHandlerDispatcher implements ProcessingProgress, AutoCloseable
         boolean isFull;
         synchronized (lane) {
             lane.queue.add(batch);
+            lane.unprocessedBatches++;
+            if (batch.fromOffset() < lane.dispatchedOffset) {
+                lane.rewoundOffset =
+                        Math.min(
+                                batch.fromOffset(),
+                                lane.firstUnprocessedOffset().orElse(Long.MAX_VALUE));
+                lane.batchesUntilRewound = lane.unprocessedBatches;
+            }
             lane.dispatchedOffset = batch.batch().nextOffset();
             isFull = lane.queue.size() >= MAX_QUEUED_BATCHES;
             lane.isPaused = isFull;
@@ -123,7 +146,7 @@ final class RecordHandlerDispatcher implements ProcessingProgress, AutoCloseable
     public OptionalLong processedOffset(TopicPartition partition) {
         var lane = lanes.get(partition);
         var offset = lane == null ? OptionalLong.empty() : lane.firstUnprocessedOffset();
-        return offset.isPresent() ? offset : reader.position(partition);
+        return ProcessingProgress.lowest(offset, reader.position(partition));
     }
 
     @Override
@@ -163,8 +186,10 @@ final class RecordHandlerDispatcher implements ProcessingProgress, AutoCloseable
         threads.close();
         for (var lane : lanes.values()) {
             reader.resume(lane.partition);
-            lane.firstUnprocessedOffset()
-                    .ifPresent(offset -> reader.assign(lane.partition, StartPosition.at(offset)));
+            if (lane.firstUnprocessedOffset().isPresent()) {
+                long offset = processedOffset(lane.partition).orElseThrow();
+                reader.assign(lane.partition, StartPosition.at(offset));
+            }
         }
     }
 
@@ -218,6 +243,8 @@ final class RecordHandlerDispatcher implements ProcessingProgress, AutoCloseable
         }
         synchronized (lane) {
             lane.processedOffset = decoded.nextOffset();
+            lane.unprocessedBatches--;
+            lane.batchesUntilRewound = Math.max(0, lane.batchesUntilRewound - 1);
         }
         var corruption = decoded.corruption();
         if (corruption != null) {

@@ -74,8 +74,8 @@ final class TransformPipeline implements ProcessingProgress, AutoCloseable {
 
     @Override
     public OptionalLong processedOffset(TopicPartition partition) {
-        var queued = queue.firstOffset(partition);
-        return queued.isPresent() ? queued : consumer.position(partition);
+        return ProcessingProgress.lowest(
+                queue.firstOffset(partition), consumer.position(partition));
     }
 
     @Override
@@ -171,7 +171,8 @@ final class TransformPipeline implements ProcessingProgress, AutoCloseable {
 
     private void rewind(TopicPartition partition, long offset) {
         queue.remove(partition);
-        consumer.seek(partition, StartPosition.at(offset));
+        long position = consumer.position(partition).orElse(offset);
+        consumer.seek(partition, StartPosition.at(Math.min(offset, position)));
     }
 
     private void closeTransactions() {

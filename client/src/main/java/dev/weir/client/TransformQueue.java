@@ -72,12 +72,15 @@ final class TransformQueue {
         queuedBytes.addAndGet(batch.batch().sizeBytes());
     }
 
-    /// Returns the offset of a partition's first queued record, or empty if it has none.
+    /// Returns the lowest offset of a partition's queued records, or empty if it has none.
     OptionalLong firstOffset(TopicPartition partition) {
         var queue = queues.get(partition);
-        return queue == null
-                ? OptionalLong.empty()
-                : OptionalLong.of(queue.getFirst().fromOffset());
+        return queue == null ? OptionalLong.empty() : OptionalLong.of(lowestOffset(queue));
+    }
+
+    /// The first batch has the lowest offset unless the log has lost records since it was read.
+    private static long lowestOffset(Deque<FetchedBatch> queue) {
+        return queue.stream().mapToLong(FetchedBatch::fromOffset).min().orElseThrow();
     }
 
     /// Discards the batches of a partition.
@@ -121,7 +124,8 @@ final class TransformQueue {
 
     /// Transforms at least one batch of a partition.
     private Result transform(Deque<FetchedBatch> queue, long deadlineNs) {
-        var first = queue.getFirst();
+        var partition = queue.getFirst().partition();
+        long fromOffset = lowestOffset(queue);
         var outputs = new ArrayList<ProducerRecord>();
         Throwable failure = null;
         try {
@@ -131,7 +135,7 @@ final class TransformQueue {
         } catch (Throwable e) {
             failure = e;
         }
-        return new Result(first.partition(), first.fromOffset(), outputs, failure);
+        return new Result(partition, fromOffset, outputs, failure);
     }
 
     private void transformFirst(Deque<FetchedBatch> queue, List<ProducerRecord> outputs) {

@@ -56,6 +56,12 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
     /// Whether pushing is suspended.
     volatile boolean isMuted;
 
+    /// The leader epoch of the responses.
+    volatile int leaderEpoch;
+
+    /// If not negative, the next subscription with a last fetched epoch starts at this offset.
+    volatile long divergedOffset = -1;
+
     FakeFetchService(FakeNode node) {
         this.node = node;
     }
@@ -128,8 +134,14 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
             long end = partition.endOffset();
             var start = subscribe.getStart();
             long offset = start.getEarliest() ? 0 : start.getLatest() ? end : start.getOffset();
+            if (subscribe.hasLastFetchedEpoch() && divergedOffset >= 0) {
+                offset = divergedOffset;
+                divergedOffset = -1;
+            }
             var response =
-                    FetchResponse.newBuilder().setSubscriptionId(subscribe.getSubscriptionId());
+                    FetchResponse.newBuilder()
+                            .setSubscriptionId(subscribe.getSubscriptionId())
+                            .setLeaderEpoch(leaderEpoch);
             var rejection = nextRejection.getAndSet(null);
             if (rejection != null) {
                 pushes.onNext(response.setError(rejection).build());
@@ -184,6 +196,7 @@ final class FakeFetchService extends FetchServiceGrpc.FetchServiceImplBase {
                             FetchResponse.newBuilder()
                                     .setSubscriptionId(entry.getKey())
                                     .setHighWatermark(partition.endOffset())
+                                    .setLeaderEpoch(leaderEpoch)
                                     .setRecordBatches(
                                             ByteString.copyFrom(
                                                     wireTransform.apply(batch.array().clone())))

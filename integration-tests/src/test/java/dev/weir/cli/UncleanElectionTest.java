@@ -10,9 +10,13 @@ import dev.weir.api.v1.ElectionType;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.config.Listener;
 import dev.weir.client.ConnectionConfig;
+import dev.weir.client.ConsumerConfig;
+import dev.weir.client.ConsumerRecord;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
+import dev.weir.client.ReaderConfig;
+import dev.weir.client.StartPosition;
 import dev.weir.client.WeirClient;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -25,9 +29,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /// Tests an unclean election as an operator runs it: the preview, the confirmation, the finding
 /// that follows and its acknowledgement.
@@ -156,6 +164,48 @@ class UncleanElectionTest {
     }
 
     @Test
+    void runningReadersResumeWhereTheLogDiverged() {
+        produce(3);
+        operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
+        var partition = new dev.weir.client.TopicPartition("t", 0);
+        var node1 = ConnectionConfig.of(operator.address(1, Listener.CLIENT).toString());
+        try (var direct = WeirClient.connect(node1);
+                var viaNode1 = WeirClient.connect(node1.withRouting(LeaderRouting.VIA_BOOTSTRAP));
+                var reconnecting = direct.reader(ReaderConfig.DEFAULT);
+                var seeking = direct.reader(ReaderConfig.DEFAULT);
+                var staysOpen = viaNode1.reader(ReaderConfig.DEFAULT);
+                var consumer = direct.consumer(ConsumerConfig.of("running", "t"))) {
+            assertThat(poll(consumer::poll, 3)).containsExactly(0L, 1L, 2L);
+            operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
+            cluster.stop(3);
+            awaitExplanation("in sync 2 of");
+            produce(3);
+            assertThat(poll(consumer::poll, 3)).containsExactly(3L, 4L, 5L);
+            for (var reader : List.of(reconnecting, seeking, staysOpen)) {
+                reader.assign(partition, StartPosition.EARLIEST);
+                assertThat(poll(reader::poll, 6)).endsWith(5L);
+            }
+            cluster.stop(2);
+            cluster.start(3);
+            awaitExplanation("would elect node 3");
+            operator.run(ELECT + " --yes").succeeded();
+
+            produce(1);
+            assertThat(poll(staysOpen::poll, 1)).containsExactly(3L);
+            assertThat(staysOpen.highWatermark(partition)).hasValue(4);
+            produce(3);
+            assertThat(poll(reconnecting::poll, 4)).containsExactly(3L, 4L, 5L, 6L);
+            seeking.assign(partition, StartPosition.at(6));
+            assertThat(poll(seeking::poll, 1)).containsExactly(6L);
+            cluster.start(2);
+            assertThat(poll(consumer::poll, 1)).containsExactly(3L);
+            consumer.commitSync();
+            assertThat(direct.admin().listGroupOffsets("running", Set.of()).values())
+                    .containsExactly(4L);
+        }
+    }
+
+    @Test
     void lostCommitMarkerIsWrittenAgain() {
         operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
         var viaNode1 =
@@ -205,6 +255,19 @@ class UncleanElectionTest {
 
     private void consume(String group, int count) {
         operator.run("consume t --group " + group + " --max-records " + count).succeeded();
+    }
+
+    /// Returns the offsets of at least `count` records, or fewer if a poll times out.
+    private static List<Long> poll(Function<Duration, List<ConsumerRecord>> source, int count) {
+        var offsets = new ArrayList<Long>();
+        while (offsets.size() < count) {
+            var records = source.apply(Duration.ofSeconds(30));
+            if (records.isEmpty()) {
+                break;
+            }
+            records.forEach(record -> offsets.add(record.offset()));
+        }
+        return offsets;
     }
 
     private String explain() {

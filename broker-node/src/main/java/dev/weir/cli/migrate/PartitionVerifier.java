@@ -270,6 +270,7 @@ public final class PartitionVerifier {
         @Override
         void fetch(long offset) {
             try {
+                long position = reader.position(partition).orElse(offset);
                 var batch = reader.pollBatch(POLL_TIMEOUT);
                 if (batch.isEmpty()) {
                     throw MigrationException.fatal(
@@ -279,6 +280,11 @@ public final class PartitionVerifier {
                                             offset,
                                             partition.topic(),
                                             partition.partition()));
+                }
+                if (batch.get().fromOffset() < position) {
+                    throw MigrationException.fatal(
+                            "%s: Weir lost the records from offset %d during the comparison; run: weir cluster health"
+                                    .formatted(partition, batch.get().fromOffset()));
                 }
                 add(batch.get().batch());
             } catch (ClientException.Rejected e) {

@@ -17,6 +17,7 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
 import dev.weir.replica.core.IsolationLevel;
+import dev.weir.replica.core.OffsetQuery;
 
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +30,8 @@ import java.util.OptionalInt;
 ///
 /// It is served either by a local replica, with at most one fetch in flight, or by another node
 /// through an [UpstreamFetchStream]. When leadership changes, it resumes at its current offset on
-/// the new leader, so the consumer notices only a pause.
+/// the new leader, so the consumer notices only a pause. Only the start offset is validated against
+/// the leader's log: a consumer that sees a higher leader epoch subscribes again.
 ///
 /// Not thread-safe: accessed only in the stream's events.
 final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Reader {
@@ -39,6 +41,7 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
     private final int id;
     private final RouteTarget target;
     private final ReadStartPosition start;
+    private final OptionalInt lastFetchedEpoch;
     private final String rack;
     private final boolean isFromFollower;
     private final IsolationLevel isolation;
@@ -69,6 +72,8 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
         this.id = id;
         this.target = target;
         start = request.start();
+        lastFetchedEpoch =
+                request.isFromFollower() ? OptionalInt.empty() : request.lastFetchedEpoch();
         rack = request.rack();
         isolation = request.isolation();
         isFromFollower = request.isFromFollower();
@@ -144,12 +149,34 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
                             query,
                             leaderEpoch(),
                             found -> stream.submit(() -> onFound(next, found)));
-            case ReadStartPosition.At(long offset) -> {
-                nextOffset = offset;
-                // Fetch as little as possible: this only checks that the offset exists.
-                fetch(1, false);
-            }
+            case ReadStartPosition.At(long offset) when lastFetchedEpoch.isPresent() ->
+                    replica.listOffsets(
+                            new OffsetQuery.EndOfEpoch(lastFetchedEpoch.getAsInt()),
+                            leaderEpoch(),
+                            end -> stream.submit(() -> onEndOfEpoch(next, offset, end)));
+            case ReadStartPosition.At(long offset) -> startAt(offset);
         }
+    }
+
+    /// Starts at the requested offset, or where the log diverged from what the consumer has read.
+    /// If the records there are deleted, the first retained one is the first that it has missed.
+    private void onEndOfEpoch(Route.Attempt source, long offset, ListOffsetsOutcome outcome) {
+        if (!source.isCurrent()) {
+            return;
+        }
+        if (outcome instanceof ListOffsetsOutcome.Found end) {
+            startAt(Math.min(offset, Math.max(end.offset(), end.logStartOffset())));
+        } else if (outcome instanceof ListOffsetsOutcome.Unknown) {
+            startAt(offset);
+        } else {
+            onRejected(errors().of(outcome));
+        }
+    }
+
+    private void startAt(long offset) {
+        nextOffset = offset;
+        // Fetch as little as possible: this only checks that the offset exists.
+        fetch(1, false);
     }
 
     @Override
@@ -218,7 +245,13 @@ final class FetchSubscription implements Route.Listener, UpstreamFetchStream.Rea
             var position = isStarted ? new ReadStartPosition.At(nextOffset) : start;
             upstreamId =
                     upstream.subscribe(
-                            this, partition(), position, leaderEpoch(), maxBytes, isolation);
+                            this,
+                            partition(),
+                            position,
+                            leaderEpoch(),
+                            isStarted ? OptionalInt.empty() : lastFetchedEpoch,
+                            maxBytes,
+                            isolation);
         }
     }
 

@@ -11,6 +11,8 @@ import java.util.OptionalInt;
 
 /// A consumer's request to subscribe to one partition on a [FetchStream].
 ///
+/// @param lastFetchedEpoch the leader epoch of the batch that the consumer read last. If it ends
+///   below the start offset in the leader's log, the subscription starts at its end
 /// @param maxBytes the size limit of one push, or 0 for the node's limit
 /// @param rack the consumer's rack, which lets a leader in another rack name a preferred read
 ///   replica; empty to read from the leader
@@ -20,6 +22,7 @@ import java.util.OptionalInt;
 public record SubscriptionRequest(
         ReadTarget partition,
         ReadStartPosition start,
+        OptionalInt lastFetchedEpoch,
         int maxBytes,
         String rack,
         boolean isFromFollower,

@@ -195,6 +195,7 @@ public final class RecordResender implements AutoCloseable {
 
         private boolean canContinue() {
             return nextOffset < request.endOffset
+                    && failure == null
                     && !hasRejectedRecord
                     && !isSlow
                     && sends.size() < MAX_STEP_RECORDS
@@ -209,6 +210,16 @@ public final class RecordResender implements AutoCloseable {
 
         private void readBatch(Reader reader) {
             var fetched = reader.pollBatch(POLL);
+            long fromOffset =
+                    fetched.isPresent()
+                            ? fetched.get().fromOffset()
+                            : reader.position(request.source).orElse(nextOffset);
+            if (fromOffset < nextOffset) {
+                failure =
+                        "the partition has lost its records from offset %d; check the range"
+                                .formatted(fromOffset);
+                return;
+            }
             if (fetched.isPresent()) {
                 try (var records = RecordReader.open(fetched.get().batch())) {
                     while (records.hasNext()) {

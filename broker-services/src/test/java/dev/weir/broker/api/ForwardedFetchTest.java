@@ -257,6 +257,7 @@ class ForwardedFetchTest {
                 new SubscriptionRequest(
                         partition,
                         start,
+                        OptionalInt.empty(),
                         1_000_000,
                         "",
                         isFromFollower,

@@ -8,8 +8,9 @@ import java.util.OptionalLong;
 /// A reader's position in one partition: the next offset to deliver, and the highest leader epoch,
 /// high watermark and last stable offset seen.
 ///
-/// Invariant: these values never decrease, even across subscriptions. The position never passes a
-/// record that the application has not received, because offset commits are based on it.
+/// Invariant: these values never decrease, even across subscriptions, unless the log has lost
+/// records; see [#rewindIfDiverged]. The position never passes a record that the application has
+/// not received, because offset commits are based on it.
 public final class FetchPosition {
 
     /// The action to take for a received batch.
@@ -33,6 +34,7 @@ public final class FetchPosition {
     private long highWatermark = UNKNOWN;
     private long lastStableOffset = UNKNOWN;
     private int leaderEpoch;
+    private int lastFetchedEpoch = NO_EPOCH;
 
     /// Creates a position whose start offset will be resolved by a node.
     public FetchPosition() {
@@ -76,6 +78,26 @@ public final class FetchPosition {
         return leaderEpoch;
     }
 
+    /// Returns the leader epoch of the batch that the position last advanced in, or a negative
+    /// value if it is unknown.
+    public int lastFetchedEpoch() {
+        return lastFetchedEpoch;
+    }
+
+    /// Moves back to the start offset of a subscription if that is below the position, which means
+    /// that the leader's log diverged there. Call it before [#onResponse].
+    ///
+    /// @return whether the position has changed
+    public boolean rewindIfDiverged(long startOffset) {
+        if (lastFetchedEpoch < 0 || startOffset >= position) {
+            return false;
+        }
+        position = startOffset;
+        highWatermark = UNKNOWN;
+        lastStableOffset = UNKNOWN;
+        return true;
+    }
+
     /// Applies the metadata of a fetch response.
     ///
     /// @param startOffset the resolved start offset, present in the first response of a
@@ -107,8 +129,18 @@ public final class FetchPosition {
         return batch.isControl() ? BatchAction.DELIVER_OFFSETS : BatchAction.DELIVER;
     }
 
-    /// Advances the position after all records below `nextOffset` were delivered or skipped.
+    /// Advances the position past records whose leader epoch is unknown, such as corrupt ones.
     public void advanceTo(long nextOffset) {
-        position = Math.max(position, nextOffset);
+        advanceTo(nextOffset, NO_EPOCH);
+    }
+
+    /// Advances the position after all records below `nextOffset` were delivered or skipped.
+    ///
+    /// @param batchEpoch the leader epoch of the batch that contains the last of these offsets
+    public void advanceTo(long nextOffset, int batchEpoch) {
+        if (nextOffset > position) {
+            position = nextOffset;
+            lastFetchedEpoch = batchEpoch;
+        }
     }
 }

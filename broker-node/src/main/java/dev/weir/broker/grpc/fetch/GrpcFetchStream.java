@@ -86,6 +86,10 @@ final class GrpcFetchStream implements StreamObserver<FetchRequest>, FetchStream
                     new SubscriptionRequest(
                             partition,
                             StartPositionProtos.fromProto("start", request.getStart(), isolation),
+                            optional(
+                                    request.hasLastFetchedEpoch()
+                                            && request.getLastFetchedEpoch() >= 0,
+                                    request.getLastFetchedEpoch()),
                             request.getMaxBytes(),
                             request.getRack(),
                             request.getFromFollower(),

@@ -149,7 +149,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
     /// @return the first undelivered offset of each partition
     Map<TopicPartition, Long> clear() {
         var offsets = new HashMap<TopicPartition, Long>();
-        batches.forEach(batch -> offsets.putIfAbsent(batch.partition(), batch.fromOffset()));
+        batches.forEach(batch -> offsets.merge(batch.partition(), batch.fromOffset(), Math::min));
         close();
         batches.clear();
         return offsets;

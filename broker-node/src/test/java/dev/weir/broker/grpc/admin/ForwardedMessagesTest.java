@@ -380,7 +380,7 @@ class ForwardedMessagesTest {
     @Test
     void messagesWithoutARoundTripHaveNoNewFields() {
         Map.ofEntries(
-                        Map.entry(Subscribe.getDescriptor(), 10),
+                        Map.entry(Subscribe.getDescriptor(), 11),
                         Map.entry(FetchResponse.getDescriptor(), 10),
                         Map.entry(ProduceRequest.getDescriptor(), 10),
                         // Only the node that the client contacts sets throttle_time_ms.

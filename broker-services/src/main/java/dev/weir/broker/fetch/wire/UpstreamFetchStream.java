@@ -117,17 +117,20 @@ public final class UpstreamFetchStream
     /// Subscribes to a partition, and returns the id for [#unsubscribe].
     ///
     /// @param leaderEpoch the highest leader epoch that the reader has seen
+    /// @param lastFetchedEpoch the leader epoch against which the leader validates `start`
     /// @param maxBytes the size limit of one response
     public int subscribe(
             Reader reader,
             TopicIdPartition partition,
             ReadStartPosition start,
             OptionalInt leaderEpoch,
+            OptionalInt lastFetchedEpoch,
             int maxBytes,
             IsolationLevel isolation) {
         readers.put(++lastId, reader);
         var request = subscription(partition, start, maxBytes, isolation).setSubscriptionId(lastId);
         leaderEpoch.ifPresent(request::setLeaderEpoch);
+        lastFetchedEpoch.ifPresent(request::setLastFetchedEpoch);
         send(FetchRequest.newBuilder().setSubscribe(request));
         return lastId;
     }
