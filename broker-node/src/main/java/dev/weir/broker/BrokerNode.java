@@ -166,7 +166,7 @@ public final class BrokerNode implements AutoCloseable {
     }
 
     /// Starts a node without waiting for it to become ready; see [#awaitReady]. The node may be
-    /// closed before then. Blocks while a data directory is too full to be opened.
+    /// closed before then. Blocks while the main data directory is too full to be opened.
     ///
     /// @throws BrokerStartException if the node cannot start
     public static BrokerNode launch(BrokerConfig config) {
@@ -175,7 +175,7 @@ public final class BrokerNode implements AutoCloseable {
                 BrokerNode::haltProcess,
                 Authenticator.NONE,
                 Authorizer.ALLOW_ALL,
-                new SpaceAwaitingOpener(DataDirectory::open));
+                new SpaceAwaitingOpener(DataDirectory::open, config.dataDir()));
     }
 
     /// Like [#launch(BrokerConfig)], for a node that identifies and authorizes its clients. Fails

@@ -167,6 +167,14 @@ public record LeaderEpochHistory(List<Entry> entries) {
         return kept.size() == entries.size() ? this : new LeaderEpochHistory(kept);
     }
 
+    /// Returns the history of the offsets from `startOffset` on, whose first epoch starts there.
+    public LeaderEpochHistory truncateFromStart(long startOffset) {
+        var kept = new ArrayList<Entry>();
+        epochAt(startOffset).ifPresent(epoch -> kept.add(new Entry(epoch, startOffset)));
+        entries.stream().filter(entry -> entry.startOffset() > startOffset).forEach(kept::add);
+        return new LeaderEpochHistory(kept);
+    }
+
     /// Encodes the history, big-endian: the count (int32), then each entry's epoch (int32) and
     /// start offset (int64). The encoding has no checksum; the caller adds one.
     public byte[] encode() {

@@ -131,4 +131,12 @@ class LeaderEpochHistoryTest {
         }
         return new LeaderEpochHistory(List.of(entries));
     }
+
+    @Test
+    void truncationFromTheStartKeepsNoOffsetBelowIt() {
+        var history = LeaderEpochHistory.empty().assign(1, 0).assign(2, 5).assign(4, 9);
+
+        assertThat(history.truncateFromStart(7))
+                .isEqualTo(LeaderEpochHistory.empty().assign(2, 7).assign(4, 9));
+    }
 }

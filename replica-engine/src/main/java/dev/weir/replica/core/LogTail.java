@@ -10,7 +10,8 @@ import java.util.stream.Stream;
 ///
 /// @param endOffset the log end offset, exclusive
 /// @param highWatermark the end of the records that the replica knows to be committed, exclusive
-/// @param epochs the latest epochs of the log; earlier ones than the last [#MAX_EPOCHS] are dropped
+/// @param epochs the latest epochs of the retained records; earlier ones than the last
+///   [#MAX_EPOCHS] are dropped
 public record LogTail(long endOffset, long highWatermark, LeaderEpochHistory epochs) {
 
     /// Bounds the size of a response about many partitions.

@@ -340,7 +340,11 @@ public final class LocalPartition implements Partition {
     @Override
     public CompletableFuture<Optional<LogTail>> tail() {
         var status = status();
-        var tail = new LogTail(log.logEndOffset(), status.highWatermark(), log.epochs());
+        var tail =
+                new LogTail(
+                        log.logEndOffset(),
+                        status.highWatermark(),
+                        log.epochs().truncateFromStart(log.logStartOffset()));
         return CompletableFuture.completedFuture(
                 status.offlineReason().isEmpty() ? Optional.of(tail) : Optional.empty());
     }

@@ -6,11 +6,15 @@ import dev.weir.log.LogException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.nio.file.Path;
 import java.util.UUID;
 
-/// Opens a data directory, and waits without a timeout while its disk is too full for that. The
-/// replay of a journal can need as much space as the journal has, which exceeds the ballast (ADR
-/// 0047). A failed attempt keeps the journal, so it can be repeated.
+/// Opens a data directory, and waits while its disk is too full for that. The replay of a journal
+/// can need as much space as the journal has, which exceeds the ballast (ADR 0047). A failed
+/// attempt keeps the journal, so it can be repeated.
+///
+/// The node cannot run without its main directory, so that wait has no timeout. Another directory
+/// fails after about six seconds, so that it does not keep the rest of the node down.
 ///
 /// Thread-safe. An interrupt ends the wait with the last failure.
 public final class SpaceAwaitingOpener implements DirectoryOpener {
@@ -21,8 +25,10 @@ public final class SpaceAwaitingOpener implements DirectoryOpener {
     private static final long MAX_DELAY_MS = 5_000;
 
     private final DirectoryOpener opener;
+    private final Path mainDirectory;
 
-    public SpaceAwaitingOpener(DirectoryOpener opener) {
+    public SpaceAwaitingOpener(DirectoryOpener opener, Path mainDirectory) {
+        this.mainDirectory = mainDirectory;
         this.opener = opener;
     }
 
@@ -33,6 +39,9 @@ public final class SpaceAwaitingOpener implements DirectoryOpener {
             try {
                 return opener.open(config, ports, incarnation);
             } catch (LogException.DiskFullException full) {
+                if (delayMs == MAX_DELAY_MS && !config.path().equals(mainDirectory)) {
+                    throw full;
+                }
                 if (delayMs == FIRST_DELAY_MS) {
                     LOG.warn(
                             "Cannot open the data directory {} yet: {}. The node starts when bytes"

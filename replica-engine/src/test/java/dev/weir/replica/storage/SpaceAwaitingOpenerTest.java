@@ -62,7 +62,7 @@ class SpaceAwaitingOpenerTest {
                             new DataDirectory.Environment(
                                     disk, new BootId("boot"), Clocks.SYSTEM, incarnation, ports));
                 };
-        return new SpaceAwaitingOpener(opener)
+        return new SpaceAwaitingOpener(opener, PATH)
                 .open(
                         DataDirectoryConfig.of(PATH, new UUID(5, 5), 1, 2),
                         DirectoryDependencies.NONE,

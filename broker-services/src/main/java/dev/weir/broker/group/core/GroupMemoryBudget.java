@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// An owner is refused new groups before it has used up its share, so that its existing groups can
 /// still grow and replace their members. The memory that is released when a transaction commits has
-/// a separate limit of a quarter of the size, so that running applications can still commit. State
-/// that is loaded from the log is always counted, even above the limits, but an owner's excess over
-/// its share does not count against the others.
+/// a separate limit, so that running applications can still commit. State that is loaded from the
+/// log is always counted, even above the limits, but an owner's excess over its share does not
+/// count against the others.
 ///
 /// Super users may create groups up to the limit, because a restore or a migration makes them the
 /// owner of the groups of all users.
@@ -33,6 +33,7 @@ public final class GroupMemoryBudget {
 
     private final FairShareWithExcess lasting;
     private final FairShareWithExcess temporary;
+    private long temporaryBytes;
     private volatile long usedBytes;
 
     /// Null after a change.
@@ -40,8 +41,18 @@ public final class GroupMemoryBudget {
 
     /// @param limitBytes the size that the owners share; at least 1
     public GroupMemoryBudget(long limitBytes) {
-        lasting = new FairShareWithExcess(limitBytes);
-        temporary = new FairShareWithExcess(Math.max(1, limitBytes / TEMPORARY_DIVISOR));
+        this(limitBytes, temporaryShare(limitBytes));
+    }
+
+    /// @param temporary the limit for open transactions, which several budgets may share
+    GroupMemoryBudget(long limitBytes, FairShareWithExcess temporary) {
+        this.lasting = new FairShareWithExcess(limitBytes);
+        this.temporary = temporary;
+    }
+
+    /// Creates the limit for the open transactions of groups that may use `limitBytes` otherwise.
+    static FairShareWithExcess temporaryShare(long limitBytes) {
+        return new FairShareWithExcess(Math.max(1, limitBytes / TEMPORARY_DIVISOR));
     }
 
     /// Returns the most that a budget with this limit admits for users, including the bytes for
@@ -98,12 +109,13 @@ public final class GroupMemoryBudget {
     void add(ResourceOwner owner, long bytes) {
         lasting.add(owner, bytes);
         usage = null;
-        usedBytes = lasting.total().used() + temporary.total().used();
+        usedBytes = lasting.total().used() + temporaryBytes;
     }
 
     /// Like [#add], for the bytes that are released when a transaction commits.
     void addTemporarily(ResourceOwner owner, long bytes) {
         temporary.add(owner, bytes);
-        usedBytes = lasting.total().used() + temporary.total().used();
+        temporaryBytes += bytes;
+        usedBytes = lasting.total().used() + temporaryBytes;
     }
 }

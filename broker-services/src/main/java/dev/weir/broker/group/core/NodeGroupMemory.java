@@ -22,6 +22,10 @@ public final class NodeGroupMemory {
     /// The name of [#fullestPartition] in a [ResourceUsage].
     public static final String PARTITION_RESOURCE = "consumer-groups-partition";
 
+    /// The offsets in open transactions are short-lived, and one group can have many. They share
+    /// one limit per node, which leaves space for those of two other nodes.
+    private static final int COORDINATORS_PER_NODE = 3;
+
     private final List<GroupMemoryBudget> budgets;
     private final long partitionLimitBytes;
     private volatile ResourceUsage usage;
@@ -30,8 +34,11 @@ public final class NodeGroupMemory {
     /// @param partitionLimitBytes the limit of each budget; at least 1
     public NodeGroupMemory(int partitionCount, long partitionLimitBytes) {
         this.partitionLimitBytes = partitionLimitBytes;
+        var temporary =
+                GroupMemoryBudget.temporaryShare(
+                        partitionCount * partitionLimitBytes / COORDINATORS_PER_NODE);
         budgets =
-                Stream.generate(() -> new GroupMemoryBudget(partitionLimitBytes))
+                Stream.generate(() -> new GroupMemoryBudget(partitionLimitBytes, temporary))
                         .limit(partitionCount)
                         .toList();
         usage = ResourceUsage.sum(GroupMemoryBudget.RESOURCE, partitionLimitBytes, List.of());
