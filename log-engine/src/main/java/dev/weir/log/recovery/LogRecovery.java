@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /// Recovers a partition's log when it is opened: scans the segments, chooses an action for each
 /// with [SegmentRecoveryPolicy], and truncates or deletes what a crash left incomplete.
@@ -238,11 +239,12 @@ public final class LogRecovery {
 
     /// Returns whether some of the missing offsets from `start` to `end`, exclusive, were durable.
     /// The recovery point may be a second old, but the sidecar of a deleted segment still shows
-    /// that the segment was sealed.
+    /// that the segment was sealed. That of an interrupted [TailRewriter] shows nothing.
     private boolean wasGapDurable(long start, long end) {
         return start < request.recoveryPoint()
                 || files.sidecarBaseOffsets().stream()
                         .filter(base -> base < end && !disk.exists(files.log(base)))
+                        .filter(base -> !disk.exists(TailRewriter.temporaryPath(files.log(base))))
                         .flatMap(base -> SegmentSidecar.read(disk, files.sidecar(base)).stream())
                         .filter(SidecarContent::isSealed)
                         .map(SidecarContent::end)
@@ -357,10 +359,26 @@ public final class LogRecovery {
         // The rename that orphaned a sidecar may not be durable yet. If only the sidecar's deletion
         // survived a crash, the segment would reappear without its recorded truncation.
         files.syncEntries(false);
-        for (var path : leftovers) {
-            findings.add(new Finding(path.getFileName().toString(), "LEFTOVER_REMOVED", ""));
-            disk.delete(path);
+        // Sidecars go first, because without the temporary file of a rewrite, its sidecar would
+        // look like that of a deleted segment.
+        var bySuffix =
+                leftovers.stream()
+                        .collect(
+                                Collectors.partitioningBy(
+                                        path ->
+                                                path.toString()
+                                                        .endsWith(SegmentFileNames.SIDECAR)));
+        var sidecars = bySuffix.getOrDefault(true, List.of());
+        sidecars.forEach(this::removeLeftover);
+        if (!sidecars.isEmpty() && sidecars.size() < leftovers.size()) {
+            files.syncEntries(false);
         }
+        bySuffix.getOrDefault(false, List.of()).forEach(this::removeLeftover);
+    }
+
+    private void removeLeftover(Path path) {
+        findings.add(new Finding(path.getFileName().toString(), "LEFTOVER_REMOVED", ""));
+        disk.delete(path);
     }
 
     private static boolean isLeftover(String name, List<Long> bases) {

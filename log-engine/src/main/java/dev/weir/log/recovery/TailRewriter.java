@@ -43,6 +43,11 @@ final class TailRewriter {
         this.request = request;
     }
 
+    /// Returns the name that a segment file has until its copy is complete.
+    static Path temporaryPath(Path log) {
+        return log.resolveSibling(log.getFileName() + CheckpointFile.TMP_SUFFIX);
+    }
+
     /// Copies the tail of a segment. Durable on return.
     ///
     /// @param scan the scan of the segment, which must end above the recovery point
@@ -119,7 +124,7 @@ final class TailRewriter {
     private LogSegment rewrite(BufferedBatchReader window, Entry from, Entry end) {
         var base = from.offset();
         var path = files.log(base);
-        var tmp = path.resolveSibling(path.getFileName() + CheckpointFile.TMP_SUFFIX);
+        var tmp = temporaryPath(path);
         var index = new SegmentIndex(base, request.indexIntervalBytes());
         try (var file = disk.create(tmp)) {
             for (var position = from.position(); position < end.position(); ) {
