@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import static dev.weir.testkit.Await.await;
 import static dev.weir.testkit.Await.repeatUntil;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -76,6 +77,9 @@ class FullDiskReassignmentTest {
     private void fillOneAfterAnother(WeirClient client) {
         for (int i = 0; i < disks.size(); i++) {
             int id = i + 1;
+            // A leader that starts alone rejects writes at first.
+            await("the leader has a record that the full replicas lack")
+                    .until(() -> append(partition(client).isr().getFirst()) == Status.Code.OK);
             disks.get(i).limitTo(0);
             repeatUntil(
                     "the disk of node " + id + " counts as full",
@@ -88,8 +92,12 @@ class FullDiskReassignmentTest {
         }
     }
 
-    /// Appends a record on a node, with `acks=1` so that the size of the ISR does not matter.
     private boolean isRejectedAsFull(int nodeId) {
+        return append(nodeId) == Status.Code.RESOURCE_EXHAUSTED;
+    }
+
+    /// Appends a record on a node, with `acks=1` so that the size of the ISR does not matter.
+    private Status.Code append(int nodeId) {
         var record = NewRecord.newBuilder().setValue(ByteString.copyFrom(new byte[50_000]));
         var request =
                 AppendRequest.newBuilder()
@@ -98,9 +106,9 @@ class FullDiskReassignmentTest {
                         .setRecords(RecordSet.newBuilder().addRecords(record));
         try {
             ProduceServiceGrpc.newBlockingStub(cluster.channel(nodeId)).append(request.build());
-            return false;
+            return Status.Code.OK;
         } catch (StatusRuntimeException e) {
-            return e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED;
+            return e.getStatus().getCode();
         }
     }
 

@@ -160,7 +160,7 @@ class UncleanElectionTest {
             assertThat(client.admin().listGroupOffsets("ahead", Set.of()).values())
                     .containsExactly(4L);
         }
-        assertThat(explain()).contains("check the partition's consumer groups");
+        assertThat(explain()).contains("reset the consumer groups");
     }
 
     @Test

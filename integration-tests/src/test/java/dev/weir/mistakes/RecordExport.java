@@ -12,8 +12,8 @@ final class RecordExport {
     /// Returns the ids of the records in the backup, in the replicas that the operator has moved
     /// aside, and on the nodes.
     ///
-    /// Of a node that serves requests, only the files of its assigned replicas are read, because
-    /// `weir quarantine` must export everything else. All files of any other node count.
+    /// Only the files of assigned replicas are read on a node that serves requests, because `weir
+    /// quarantine` must export everything else. All files of any other node count.
     static Set<String> exportable(MistakeCluster cluster, OperatorCommands commands) {
         var ids = new HashSet<>(StoredRecords.inBackup(cluster.backupDir()));
         ids.addAll(StoredRecords.below(cluster.asideDir()));

@@ -15,7 +15,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// What a consumer reads from one replica in a [MistakeSimulation].
+/// The records that a consumer reads from one replica in a [MistakeSimulation].
 ///
 /// @param values the latest value of each key, or an empty string for a tombstone. A record without
 ///   a key is listed under its offset.

@@ -127,10 +127,13 @@ class MetadataAuthorizationTest {
     }
 
     private static List<String> askAboutSecret(Uuid id) {
-        // Creation stays allowed, so that an automatic one would succeed.
+        // Creation stays allowed, so that an automatic one would succeed. The audit topic is hidden
+        // too, because the denials create it and make it grow.
+        var hidden =
+                List.<Resource>of(new Resource.Topic(SECRET), new Resource.Topic("__weir_audit"));
         isDenied =
                 action ->
-                        action.resource().equals(new Resource.Topic(SECRET))
+                        hidden.contains(action.resource())
                                 && action.operation() != Operation.CREATE;
         var byName = List.of(new MetadataRequestTopic().setName(SECRET));
         var byId = List.of(new MetadataRequestTopic().setTopicId(id));

@@ -37,7 +37,7 @@ final class RollbackGuard {
 
     private static final int MAX_NODES = 1_000;
 
-    /// What the position of an observer shows about the metadata.
+    /// The conclusion about the metadata that follows from the position of an observer.
     private enum Evidence {
         CONFIRMED,
         ROLLED_BACK,
