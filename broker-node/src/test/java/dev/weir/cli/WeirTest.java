@@ -35,8 +35,9 @@ class WeirTest {
 
     @Test
     void everyLeafCommandShowsExamples() {
-        for (var command : commands(Weir.commandLine(), new ArrayList<>())) {
-            var found = find(command);
+        var root = Weir.commandLine();
+        for (var command : commands(root, new ArrayList<>())) {
+            var found = find(root, command);
             if (found.getSubcommands().isEmpty()) {
                 assertThat(found.getUsageMessage()).as(command.toString()).contains("Examples:");
             }
@@ -195,8 +196,8 @@ class WeirTest {
         return all;
     }
 
-    private static CommandLine find(List<String> command) {
-        var current = Weir.commandLine();
+    private static CommandLine find(CommandLine root, List<String> command) {
+        var current = root;
         for (var word : command) {
             current = current.getSubcommands().get(word);
         }

@@ -44,7 +44,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Tests nodes whose disks another program fills (ADR 0047). Each node has a small tmpfs, so the
 /// tests need root. Closing the cluster fails if a node has asked to halt.
-@Tag("disk-faults")
+@Tag("full-disks")
 class DiskShortageTest {
 
     private static final String RECORDS = "a\nb\nc\n";

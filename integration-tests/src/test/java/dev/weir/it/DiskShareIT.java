@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 
 /// Tests that a user that writes until it is rejected leaves disk space for another user.
-@Tag("disk-faults")
+@Tag("full-disks")
 class DiskShareIT {
 
     private static final int DISK_MIB = 600;

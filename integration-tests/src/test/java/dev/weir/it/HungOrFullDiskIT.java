@@ -23,7 +23,7 @@ import java.util.stream.IntStream;
 
 /// Tests that a three-node cluster keeps accepting writes while one node's disk hangs or is full.
 /// Each node has its own [LoopDeviceDisk].
-@Tag("disk-faults")
+@Tag("full-disks")
 @Order(1)
 class HungOrFullDiskIT {
 

@@ -54,7 +54,7 @@ class TransactionalLogModelTest {
     }
 
     @Test
-    @Tag("disk-faults")
+    @Tag("simulation")
     void readersSeeExactlyTheCommittedRecordsForManySeeds() {
         for (int seed = 0; seed < Integer.getInteger("seeds", 2_000); seed++) {
             new TransactionalLogModelTest().run(seed);

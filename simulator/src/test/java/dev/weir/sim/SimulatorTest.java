@@ -25,13 +25,13 @@ class SimulatorTest {
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void clusterInvariantsHoldInEverySeed() {
-        assertInvariantsHold(SimulationScenario.CLUSTER, 50);
+        assertInvariantsHold(SimulationScenario.CLUSTER, 20);
     }
 
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void groupInvariantsHoldInEverySeed() {
-        assertInvariantsHold(SimulationScenario.GROUPS, 100);
+        assertInvariantsHold(SimulationScenario.GROUPS, 50);
     }
 
     @Test
@@ -61,7 +61,7 @@ class SimulatorTest {
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void transactionInvariantsHoldInEverySeed() {
-        assertInvariantsHold(SimulationScenario.TRANSACTIONS, 20);
+        assertInvariantsHold(SimulationScenario.TRANSACTIONS, 10);
     }
 
     @Test
@@ -145,15 +145,24 @@ class SimulatorTest {
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
     @CsvSource({
-        "CLUSTER, 51, 420",
-        "GROUPS, 101, 400",
+        "CLUSTER, 21, 60",
+        "GROUPS, 51, 100",
         "CLASSIC, 101, 200",
-        "TRANSACTIONS, 21, 80",
+        "TRANSACTIONS, 11, 20",
         "MISTAKES, 16, 200"
     })
     @Tag("long")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void invariantsHoldInFurtherSeeds(SimulationScenario scenario, long from, long count) {
+        assertInvariantsHold(scenario, from, count);
+    }
+
+    /// Continues after the seeds of the long tier.
+    @ParameterizedTest
+    @CsvSource({"CLUSTER, 81, 390", "GROUPS, 151, 350", "TRANSACTIONS, 31, 70"})
+    @Tag("simulation")
+    @Timeout(value = 1, unit = TimeUnit.HOURS)
+    void invariantsHoldInRemainingSeeds(SimulationScenario scenario, long from, long count) {
         assertInvariantsHold(scenario, from, count);
     }
 
