@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.admin.core;
 
+import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.core.LogTail;
 
@@ -37,8 +38,9 @@ public record UncleanElectionPreview(
     public record NoResponse(int nodeId) implements Replica {}
 
     private static final Comparator<Reported> BY_LOG_END =
-            Comparator.comparingInt((Reported replica) -> replica.tail().lastEpoch())
-                    .thenComparingLong(replica -> replica.tail().endOffset());
+            Comparator.comparing(
+                    replica -> new LogEnd(replica.tail().lastEpoch(), replica.tail().endOffset()),
+                    LogEnd.BY_LENGTH);
 
     /// Returns whether an unclean election would change the partition: it has no leader, or a
     /// replica is out of sync and may keep committed records that the leader lacks.

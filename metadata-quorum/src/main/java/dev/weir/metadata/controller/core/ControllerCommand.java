@@ -16,6 +16,7 @@ import dev.weir.metadata.security.AclFilter;
 import dev.weir.metadata.security.QuotaChange;
 import dev.weir.metadata.security.UserChange;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -604,15 +605,21 @@ public sealed interface ControllerCommand {
     ///
     /// @param lastEpoch the leader epoch of the last record
     /// @param endOffset the log end offset, exclusive
-    record LogEnd(int lastEpoch, long endOffset) {}
+    record LogEnd(int lastEpoch, long endOffset) {
+
+        /// Orders logs by their last leader epoch, and then by their end offset. An election among
+        /// incomplete replicas chooses the greatest (ADR 0046).
+        public static final Comparator<LogEnd> BY_LENGTH =
+                Comparator.comparingInt(LogEnd::lastEpoch).thenComparingLong(LogEnd::endOffset);
+    }
 
     /// The type of a requested leader election.
     @StableConstants
     enum ElectionKind {
         /// Elects the first replica in the replica list, if it is live and in the ISR.
         PREFERRED,
-        /// Elects any live replica if no ISR or ELR member is live. If the partition already has a
-        /// leader, makes the other replicas discard the records that the leader lacks. Can lose
+        /// Elects the live replica with the longest log if the partition has no leader. If it has
+        /// one, makes the other replicas quarantine the records that the leader lacks. Can lose
         /// committed records, so only an operator requests it.
         UNCLEAN,
         /// Elects nobody, but prepares a partition without a leader for the rebuild of the salvaged

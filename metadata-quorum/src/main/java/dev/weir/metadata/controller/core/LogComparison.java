@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import static dev.weir.metadata.controller.core.ControllerCommand.LogEnd.BY_LENGTH;
+
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
@@ -18,9 +19,6 @@ import java.util.Optional;
 /// that they wait for, and in whether the election is unclean, which means that it may lose
 /// committed records. Source: KIP-966 and ADR 0046. Stateless.
 final class LogComparison {
-
-    private static final Comparator<LogEnd> BY_LENGTH =
-            Comparator.comparingInt(LogEnd::lastEpoch).thenComparingLong(LogEnd::endOffset);
 
     private LogComparison() {}
 
