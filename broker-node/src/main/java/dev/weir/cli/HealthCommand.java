@@ -23,8 +23,9 @@ import java.util.concurrent.TimeUnit;
                     + " and the commands that correct it.",
             "The cluster is ready for the next step of a rolling restart when every node is"
                     + " unfenced and reachable, every voter is in contact with the controller, no"
-                    + " partition is under-replicated and no other fault is reported. Lagging"
-                    + " consumer groups and reassignments do not affect this."
+                    + " partition is under-replicated and no other fault is reported. A cluster of"
+                    + " three or more nodes also needs three voters. Lagging consumer groups,"
+                    + " reassignments, quarantined records and past losses do not affect this."
         },
         footer = {
             "",

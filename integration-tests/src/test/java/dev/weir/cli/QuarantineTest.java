@@ -49,7 +49,7 @@ class QuarantineTest {
                             CliRunResult.await(
                                     () -> run(cluster, "cluster health"),
                                     out -> out.contains("RECORDS_QUARANTINED")))
-                    .contains("1 log(s) with");
+                    .containsPattern("the quarantine holds 1 log \\(\\d+B\\)");
             var listing = run(cluster, "quarantine list").succeeded();
             assertThat(listing).hasLineCount(2).containsPattern(" 1 +orders +0 +1 +3 .*truncated");
             var id = listing.lines().toList().getLast().replaceFirst(" .*", "");

@@ -73,7 +73,7 @@ class ReformattedMetadataTest {
             var health =
                     CliRunResult.await(
                             () -> run(node, "cluster health"), out -> out.contains("ORPHANED"));
-            assertThat(health).contains("1 partition(s) in " + config.dataDir());
+            assertThat(health).contains("lacks 1 partition in " + config.dataDir());
             var listing = run(node, "quarantine list --output json").succeeded();
             var id = listing.replaceFirst("(?s).*\"id\":\"([^\"]+)\".*", "$1");
             var orphan = Path.of(listing.replaceFirst("(?s).*\"path\":\"([^\"]+)\".*", "$1"));

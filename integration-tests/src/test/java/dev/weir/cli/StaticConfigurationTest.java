@@ -143,7 +143,7 @@ class StaticConfigurationTest {
 
         await(() -> operator.runOn(1, "cluster health --output json").out(), "NODES_NOT_LISTED");
         assertThat(operator.runOn(1, "explain cluster").out())
-                .contains("does not list node(s) [2]", address);
+                .contains("does not list node 2", address);
         assertThat(operator.runOn(2, "explain cluster").succeeded())
                 .doesNotContain("does not list");
     }

@@ -153,8 +153,10 @@ public final class RetentionWarningMonitor {
         return new NodeProblem(
                 HealthCode.RECORDS_QUARANTINED,
                 Severity.DEGRADED,
-                "%d log(s) with %s are in quarantine; they are not served, and may hold the last copy of committed records"
-                        .formatted(usage.entries(), ConfigUnit.BYTES.format(usage.bytes())),
+                "the quarantine holds %s (%s); its records are not served, and may be the last copy of committed records"
+                        .formatted(
+                                count(usage.entries(), "log"),
+                                ConfigUnit.BYTES.format(usage.bytes())),
                 QUARANTINE_REMEDY);
     }
 
@@ -167,9 +169,14 @@ public final class RetentionWarningMonitor {
         return new NodeProblem(
                 HealthCode.ORPHANED_PARTITIONS,
                 Severity.DEGRADED,
-                "%d partition(s) in %s are unknown to the cluster's metadata, which may have been reformatted or rolled back, or they were deleted or reassigned while this node was down before an upgrade to feature level 7 was finalized; their records are kept but not served"
-                        .formatted(orphans.size(), String.join(", ", directories)),
+                "the cluster's metadata lacks %s in %s, whose records are kept but not served; the metadata may have been reformatted or rolled back, or this node missed a deletion or a reassignment below feature level 7"
+                        .formatted(
+                                count(orphans.size(), "partition"), String.join(", ", directories)),
                 QUARANTINE_REMEDY);
+    }
+
+    private static String count(int number, String noun) {
+        return number + " " + noun + (number == 1 ? "" : "s");
     }
 
     private synchronized void update(HealthCode code, Optional<NodeProblem> problem) {

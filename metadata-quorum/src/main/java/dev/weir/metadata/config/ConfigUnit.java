@@ -167,7 +167,7 @@ public enum ConfigUnit {
                         : String.format(Locale.ROOT, "~%.1f%s", amount, suffix.text());
             }
         }
-        return Long.toString(value);
+        return this == BYTES ? value + "B" : Long.toString(value);
     }
 
     private List<Suffix> suffixes() {

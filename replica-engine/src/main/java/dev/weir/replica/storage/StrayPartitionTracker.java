@@ -271,8 +271,8 @@ final class StrayPartitionTracker {
                         .addKeyValue("partition", id)
                         .log(
                                 "Found files of a partition that is not assigned to this node; they"
-                                    + " will be deleted once other nodes hold all its replicas, or"
-                                    + " be deleted or quarantined in 24 hours");
+                                    + " will be deleted once other nodes hold all its replicas, and"
+                                    + " are otherwise deleted or quarantined in 24 hours");
             }
         }
         isClassified = true;

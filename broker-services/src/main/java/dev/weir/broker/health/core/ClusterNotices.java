@@ -99,10 +99,11 @@ final class ClusterNotices {
         return Optional.of(
                 new ClusterNotice(
                         ClusterNotice.Code.NODES_NOT_LISTED,
-                        "The configuration of node %d does not list node(s) %s"
+                        "The configuration of node %d does not list %s"
                                 .formatted(
                                         facts.nodeId(),
-                                        nodes.stream().map(BrokerState::nodeId).toList()),
+                                        FindingText.nodes(
+ nodes.stream().map(BrokerState::nodeId).toList())),
                         "If the listed nodes lose their volumes, they form a second cluster. Add %s to cluster.bootstrap on all nodes. This notice ends at the next restart."
                                 .formatted(addresses),
                         ""));
