@@ -59,7 +59,7 @@ record ElectLeadersHandler(ClusterAdminService cluster, KafkaClusterView node)
         var kind = request.electionType() == 0 ? ElectionKind.PREFERRED : ElectionKind.UNCLEAN;
         var partitions =
                 Optional.ofNullable(request.topicPartitions())
-                        .map(_ -> knownPartitions(request, node.metadata().view(call.caller())));
+                        .map(_ -> candidates(request, kind, node.metadata().view(call.caller())));
         // Kafka's request has no confirmation, so naming the partitions counts as one.
         return cluster.electLeaders(
                         partitions,
@@ -77,13 +77,18 @@ record ElectLeadersHandler(ClusterAdminService cluster, KafkaClusterView node)
 
     /// Returns the requested partitions that exist and that the caller may describe. Any other
     /// partition is reported as unknown and does not prevent the other elections.
-    private static List<RequestedPartition> knownPartitions(
-            ElectLeadersRequestData request, MetadataView view) {
+    ///
+    /// As in Kafka, an unclean election skips the partitions that have a leader. For those, Weir's
+    /// own election would record a possible loss.
+    private static List<RequestedPartition> candidates(
+            ElectLeadersRequestData request, ElectionKind kind, MetadataView view) {
         var partitions = new ArrayList<RequestedPartition>();
         for (var topic : request.topicPartitions()) {
             var found = view.findTopic(topic.topic());
             for (int number : topic.partitions()) {
-                if (found.flatMap(each -> each.partition(number)).isPresent()) {
+                if (found.flatMap(each -> each.partition(number))
+                        .filter(state -> kind != ElectionKind.UNCLEAN || state.leader().isEmpty())
+                        .isPresent()) {
                     partitions.add(
                             new RequestedPartition(
                                     new RequestedTopic.ByName(topic.topic()), number));
