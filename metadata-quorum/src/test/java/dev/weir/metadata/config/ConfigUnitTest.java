@@ -4,6 +4,7 @@ package dev.weir.metadata.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -67,5 +68,11 @@ class ConfigUnitTest {
     })
     void describesAValueWithItsReadableForm(String key, String value, String expected) {
         assertThat(ConfigUnit.describe(key, value)).isEqualTo(expected);
+    }
+
+    @Test
+    void formatsEverySizeWithAUnit() {
+        assertThat(ConfigUnit.BYTES.format(0)).isEqualTo("0B");
+        assertThat(ConfigUnit.BYTES.format(1536)).isEqualTo("~1.5KiB");
     }
 }

@@ -103,7 +103,7 @@ final class ClusterNotices {
                                 .formatted(
                                         facts.nodeId(),
                                         FindingText.nodes(
- nodes.stream().map(BrokerState::nodeId).toList())),
+                                                nodes.stream().map(BrokerState::nodeId).toList())),
                         "If the listed nodes lose their volumes, they form a second cluster. Add %s to cluster.bootstrap on all nodes. This notice ends at the next restart."
                                 .formatted(addresses),
                         ""));
