@@ -235,6 +235,8 @@ class BackupCommandTest {
         }
     }
 
+    /// Covers https://github.com/itadventurer/kafka-backup/issues/17 and
+    /// https://github.com/itadventurer/kafka-backup/issues/106.
     @Test
     void preservesNullsCodecsTimestampsLargeBatchesAndLogStartOffsets() {
         var first = topic("kinds", 4, Map.of("max.message.bytes", "3000000"));

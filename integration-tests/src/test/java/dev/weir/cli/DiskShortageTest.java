@@ -69,6 +69,7 @@ class DiskShortageTest {
         }
     }
 
+    /// Covers https://github.com/apache/bookkeeper/issues/1316.
     @ParameterizedTest
     @EnumSource
     void fullClusterRestartsServesReadsDeletesRecordsAndResumes(Resource resource)

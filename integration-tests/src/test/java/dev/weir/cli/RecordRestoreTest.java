@@ -52,6 +52,7 @@ class RecordRestoreTest {
         node.close();
     }
 
+    /// Covers https://github.com/itadventurer/kafka-backup/issues/106.
     @Test
     void resumesAfterARecordThatTheProducerRejects() throws IOException {
         create("large", 3_000_000);

@@ -25,6 +25,7 @@ class ReformattedMetadataTest {
 
     @TempDir private Path directory;
 
+    /// Covers https://github.com/nats-io/nats-server/issues/5382.
     @Test
     void recordsAreKeptReportedRestoredAndDeletedOnRequest() throws IOException {
         try (var node = TestCluster.singleNode(directory.resolve("node"))) {

@@ -122,6 +122,7 @@ class TransactionToolsTest {
                         .formatted(backup, from, topic, options));
     }
 
+    /// Covers https://github.com/redpanda-data/redpanda/issues/5751.
     @Test
     void backupHasOnlyCommittedRecordsAndContinuesAfterAnOpenTransaction() {
         topicWithBothOutcomes("saved");

@@ -112,6 +112,7 @@ class UncleanElectionTest {
                 .contains("acknowledged the possible loss of records in t-0");
     }
 
+    /// Covers https://github.com/apache/rocketmq/issues/4771.
     @Test
     void groupsResumeWhereTheLogDiverged() throws Exception {
         produce(1);

@@ -252,6 +252,7 @@ class DeleteRecordsApiTest {
                 .isEqualTo(reason);
     }
 
+    /// Covers https://github.com/nats-io/nats-server/issues/4196.
     @Test
     @Timeout(120)
     @Tag("long")

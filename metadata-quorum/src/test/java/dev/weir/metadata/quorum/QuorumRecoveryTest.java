@@ -150,6 +150,7 @@ class QuorumRecoveryTest {
         commitOnAll("2");
     }
 
+    /// Covers https://github.com/etcd-io/etcd/issues/14009.
     @Test
     void formerVotersThatReturnHaltAndStayOutWhileNewVotersJoin() throws IOException {
         startAndCommit(3, "1");
