@@ -9,6 +9,12 @@ public final class RecoveredLeaderEpochs {
 
     private RecoveredLeaderEpochs() {}
 
+    /// Returns whether the partition may have existed at a quorum recovery. Its replicas can then
+    /// hold logs that were written under different histories of the metadata.
+    public static boolean mayFollowRecovery(int leaderEpoch) {
+        return leaderEpoch >= SKIPPED;
+    }
+
     /// Returns an epoch that is above all epochs from before a recovery that preceded
     /// `leaderEpoch`, including those that only the lost metadata had. It is 0 for a low
     /// `leaderEpoch`.

@@ -13,8 +13,9 @@ import java.util.Optional;
 /// Decides whether a starting node may open its replicas under the cluster's metadata (ADR 0045).
 ///
 /// Metadata that was rolled back assigns leader epochs again that the logs already contain, so
-/// replicas with different records could appear to match. A quorum recovery skips those epochs.
-/// Partitions of topics that the metadata lacks are no obstacle, because they become orphans.
+/// replicas with different records could appear to match. After a quorum recovery, they also
+/// compare checksums. Partitions of topics that the metadata lacks are no obstacle, because they
+/// become orphans.
 ///
 /// @param origins the origins of the node's data directories at its start
 public record DirectoryOriginCheck(List<DirectoryOrigin> origins) {

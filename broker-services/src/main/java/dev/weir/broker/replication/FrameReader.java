@@ -16,6 +16,7 @@ import dev.weir.api.internal.v1.Reset;
 import dev.weir.api.internal.v1.ToFollower;
 import dev.weir.api.internal.v1.ToLeader;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.LogFingerprint;
 import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
@@ -53,7 +54,7 @@ final class FrameReader {
     private long incarnationLow;
     private long session;
     private int leaderEpoch;
-    private final long[] numbers = new long[OpenSession.PURGE_OFFSET_PLUS_ONE_FIELD_NUMBER + 1];
+    private final long[] numbers = new long[OpenSession.LAST_BATCH_CHECKSUMS_FIELD_NUMBER + 1];
     private final ByteBuffer[] parts = new ByteBuffer[2];
     private int body;
 
@@ -198,7 +199,10 @@ final class FrameReader {
                             (int) numbers[OpenSession.LAST_EPOCH_PLUS_ONE_FIELD_NUMBER] - 1,
                             numbers[OpenSession.HIGH_WATERMARK_FIELD_NUMBER],
                             numbers[OpenSession.DISK_FULL_FIELD_NUMBER] != 0,
-                            numbers[OpenSession.PURGE_OFFSET_PLUS_ONE_FIELD_NUMBER] - 1);
+                            numbers[OpenSession.PURGE_OFFSET_PLUS_ONE_FIELD_NUMBER] - 1,
+                            new LogFingerprint(
+                                    numbers[OpenSession.FIRST_BATCH_CHECKSUMS_FIELD_NUMBER],
+                                    numbers[OpenSession.LAST_BATCH_CHECKSUMS_FIELD_NUMBER]));
             case ToLeader.ACK_FIELD_NUMBER ->
                     new ReplicaMessage.Ack(
                             id,

@@ -164,7 +164,13 @@ final class FrameWriter {
                             + int32(OpenSession.DISK_FULL_FIELD_NUMBER, open.isDiskFull() ? 1 : 0)
                             + int64(
                                     OpenSession.PURGE_OFFSET_PLUS_ONE_FIELD_NUMBER,
-                                    open.purgeOffset() + 1);
+                                    open.purgeOffset() + 1)
+                            + int64(
+                                    OpenSession.FIRST_BATCH_CHECKSUMS_FIELD_NUMBER,
+                                    open.fingerprint().firstBatch())
+                            + int64(
+                                    OpenSession.LAST_BATCH_CHECKSUMS_FIELD_NUMBER,
+                                    open.fingerprint().lastBatch());
             case ReplicaMessage.Ack ack ->
                     int64(Ack.APPENDED_END_FIELD_NUMBER, ack.appendedEnd())
                             + int64(Ack.DURABLE_END_FIELD_NUMBER, ack.durableEnd())
@@ -209,6 +215,12 @@ final class FrameWriter {
                 out.writeBool(OpenSession.DISK_FULL_FIELD_NUMBER, open.isDiskFull());
                 out.writeInt64(
                         OpenSession.PURGE_OFFSET_PLUS_ONE_FIELD_NUMBER, open.purgeOffset() + 1);
+                out.writeInt64(
+                        OpenSession.FIRST_BATCH_CHECKSUMS_FIELD_NUMBER,
+                        open.fingerprint().firstBatch());
+                out.writeInt64(
+                        OpenSession.LAST_BATCH_CHECKSUMS_FIELD_NUMBER,
+                        open.fingerprint().lastBatch());
             }
             case ReplicaMessage.Ack ack -> {
                 out.writeInt64(Ack.APPENDED_END_FIELD_NUMBER, ack.appendedEnd());

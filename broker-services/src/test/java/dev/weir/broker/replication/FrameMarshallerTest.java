@@ -12,6 +12,7 @@ import com.google.protobuf.ByteString;
 import dev.weir.api.internal.v1.FollowerHello;
 import dev.weir.api.internal.v1.ReplicateRequest;
 import dev.weir.api.internal.v1.ReplicateResponse;
+import dev.weir.replica.core.LogFingerprint;
 import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
@@ -278,6 +279,21 @@ class FrameMarshallerTest {
         KnownLengthStream(byte[] bytes) {
             super(bytes);
         }
+    }
+
+    @Test
+    void fingerprintSurvivesEncodingAndIsUnknownFromAnEarlierVersion() throws IOException {
+        var plain =
+                new ReplicaMessage.OpenSession(
+                        SESSION, 2, new UUID(1, 1), ReplicationLane.IN_SYNC, 3, 1, 3, false);
+        var opens =
+                List.<ReplicaMessage>of(plain.withFingerprint(new LogFingerprint(-5, 7)), plain);
+
+        // The generated classes omit zero values, as an earlier version omits the fields.
+        var request = ReplicateRequest.parseFrom(written(FROM_FOLLOWER, opens));
+
+        assertThat(request.getMessages(0).getOpenSession().getFirstBatchChecksums()).isEqualTo(-5);
+        assertThat(messages(read(FROM_FOLLOWER, request.toByteArray()))).isEqualTo(opens);
     }
 
     @Test

@@ -3,6 +3,8 @@ package dev.weir.replica.core;
 
 import dev.weir.common.IsrMember;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -169,7 +171,12 @@ final class FollowerSessionManager {
 
     /// Handles a follower's request to open a session. Rejects a request for an earlier session,
     /// and one whose leader epoch, incarnation or directory does not match the metadata.
-    void onOpen(int fromNode, ReplicaMessage.OpenSession open) {
+    ///
+    /// A request with a fingerprint is handled a second time once this log's has been read. The
+    /// session begins only then, so a repetition of the request during a slow read is not stale.
+    ///
+    /// @param own this log's fingerprint for the request, or `null` if it has not been read
+    void onOpen(int fromNode, ReplicaMessage.OpenSession open, @Nullable LogFingerprint own) {
         var follower = followers.get(fromNode);
         var replica = context.committed().replica(fromNode);
         if (follower == null || replica.isEmpty()) {
@@ -185,11 +192,25 @@ final class FollowerSessionManager {
             ReplicaMessageRejector.reject(fromNode, open, context);
             return;
         }
+        var log = context.log();
+        var logEnd = context.ends().appended();
+        var divergence = LogDivergenceResult.of(log, logEnd, open.fetchOffset(), open.lastEpoch());
+        if (divergence instanceof LogDivergenceResult.Matching
+                && open.lastEpoch() >= 0
+                && !open.fingerprint().equals(LogFingerprint.NONE)) {
+            if (own == null) {
+                context.emit(new ReplicaEffect.ReadFingerprint(fromNode, open));
+                return;
+            }
+            if (own.differsFrom(open.fingerprint())) {
+                divergence = LogDivergenceResult.atStartOf(open.lastEpoch(), log, logEnd);
+            }
+        }
         updateLag(follower);
         stop(follower);
         follower.begin(open.session(), open.lane());
         follower.setDiskFull(open.isDiskFull());
-        respondToOpen(follower, open);
+        respondToOpen(follower, open, divergence);
     }
 
     /// Pushes again if the request repeats the session that is being pushed to, and rejects it
@@ -203,12 +224,14 @@ final class FollowerSessionManager {
         }
     }
 
-    private void respondToOpen(FollowerSession follower, ReplicaMessage.OpenSession open) {
+    private void respondToOpen(
+            FollowerSession follower,
+            ReplicaMessage.OpenSession open,
+            LogDivergenceResult divergence) {
         var log = context.log();
         var session = open.session();
-        var logEnd = context.ends().appended();
         long purgeOffset = log.purgeOffset();
-        switch (LogDivergenceResult.of(log, logEnd, open.fetchOffset(), open.lastEpoch())) {
+        switch (divergence) {
             case LogDivergenceResult.Matching _ when RecopyPolicy.isRequired(open, purgeOffset) ->
                     requestRecopy(follower, open);
             case LogDivergenceResult.Matching _ -> {

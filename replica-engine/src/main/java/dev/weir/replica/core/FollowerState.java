@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.common.RecoveredLeaderEpochs;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.Objects;
@@ -57,6 +59,10 @@ final class FollowerState implements EpochState {
     /// Whether the session's first push was accepted. Nothing is acknowledged before that.
     private boolean accepted;
 
+    /// Whether the leader must compare a [LogFingerprint]. Once it has accepted a session, the log
+    /// grows only by its batches.
+    private boolean needsFingerprint;
+
     /// Whether the log is being truncated or reset.
     private boolean truncating;
 
@@ -88,6 +94,7 @@ final class FollowerState implements EpochState {
         this.parked = parked;
         this.leaderId = context.committed().leaderId();
         this.leaderEpoch = context.committed().leaderEpoch();
+        this.needsFingerprint = RecoveredLeaderEpochs.mayFollowRecovery(leaderEpoch);
         this.wasInIsr = isInIsr();
         open(laneByIsr());
     }
@@ -131,20 +138,21 @@ final class FollowerState implements EpochState {
         nextActionMs = context.nowMs() + openTimeoutMs;
         var end = context.ends().appended();
         var isEmpty = end == context.log().logStartOffset();
-        context.emit(
-                new ReplicaEffect.Send(
-                        leaderId,
+        var open =
+                new ReplicaMessage.OpenSession(
+                        opened,
+                        leaderEpoch,
+                        context.identity().directoryId(),
                         lane,
-                        new ReplicaMessage.OpenSession(
-                                opened,
-                                leaderEpoch,
-                                context.identity().directoryId(),
-                                lane,
-                                end,
-                                isEmpty ? -1 : context.log().latestEpoch(),
-                                context.highWatermark().offset(),
-                                context.isDiskFull(),
-                                context.log().purgeOffset())));
+                        end,
+                        isEmpty ? -1 : context.log().latestEpoch(),
+                        context.highWatermark().offset(),
+                        context.isDiskFull(),
+                        context.log().purgeOffset());
+        context.emit(
+                needsFingerprint && !isEmpty
+                        ? new ReplicaEffect.ReadFingerprint(leaderId, open)
+                        : new ReplicaEffect.Send(leaderId, lane, open));
     }
 
     /// Ends the session and schedules a new one after a backoff.
@@ -208,6 +216,13 @@ final class FollowerState implements EpochState {
             case ReplicaEvent.SlowTransfer(int node, ReplicationLane slow) -> {
                 if (node == leaderId && slow == lane) {
                     extendOpenTimeout(SLOW_TRANSFER_MS);
+                }
+            }
+            case ReplicaEvent.FingerprintRead(_, var open, var fingerprint) -> {
+                if (isCurrent(open.session()) && !accepted) {
+                    context.emit(
+                            new ReplicaEffect.Send(
+                                    leaderId, lane, open.withFingerprint(fingerprint)));
                 }
             }
             case ReplicaEvent.PushFailed _, ReplicaEvent.IsrResponse _ -> {
@@ -371,6 +386,7 @@ final class FollowerState implements EpochState {
     /// Completes a push whose batches, if any, are now in the log.
     private void accept(ReplicaMessage.Push push) {
         accepted = true;
+        needsFingerprint = false;
         failures = 0;
         rejectedTruncations = 0;
         var end = context.ends().appended();

@@ -66,6 +66,12 @@ final class LeaderState implements EpochState {
                     sessions.onSlowTransfer(node, lane);
             case ReplicaEvent.PushFailed(int follower, ReplicationSessionId session) ->
                     sessions.onPushFailed(follower, session);
+            case ReplicaEvent.FingerprintRead(int follower, var open, var fingerprint) -> {
+                // In an earlier epoch, the log may have changed since the read.
+                if (open.leaderEpoch() == leaderEpoch) {
+                    sessions.onOpen(follower, open, fingerprint);
+                }
+            }
             case ReplicaEvent.IsrResponse(long proposalNumber, AlterIsrOutcome outcome) ->
                     onIsrResponse(proposalNumber, outcome);
         }
@@ -73,7 +79,7 @@ final class LeaderState implements EpochState {
 
     private void onMessage(int fromNode, ReplicaMessage message) {
         switch (message) {
-            case ReplicaMessage.OpenSession open -> sessions.onOpen(fromNode, open);
+            case ReplicaMessage.OpenSession open -> sessions.onOpen(fromNode, open, null);
             case ReplicaMessage.Ack ack -> {
                 if (ack.leaderEpoch() == leaderEpoch && sessions.onAck(fromNode, ack)) {
                     maybeAdvanceHighWatermark();

@@ -3,8 +3,8 @@ package dev.weir.replica.core;
 
 import dev.weir.log.epoch.LeaderEpochHistory.EpochEnd;
 
-/// The result of checking whether a follower's log diverges from the leader's. The check uses only
-/// the follower's log end offset and last leader epoch, never a high watermark (KIP-101, KIP-279).
+/// The result of checking whether a follower's log diverges from the leader's. The check uses the
+/// follower's log end offset and last leader epoch, never a high watermark (KIP-101, KIP-279).
 sealed interface LogDivergenceResult {
 
     /// The follower's log is a prefix of the leader's, so replication resumes at its end.
@@ -42,5 +42,12 @@ sealed interface LogDivergenceResult {
         return end.leaderEpoch() == lastEpoch && fetchOffset <= end.endOffset()
                 ? new Matching()
                 : new Diverged(end.leaderEpoch(), end.endOffset());
+    }
+
+    /// Returns the result for a follower that has other records in an epoch of the leader's log;
+    /// see [LogFingerprint]. The follower removes the whole epoch, as if the leader lacked it.
+    static LogDivergenceResult atStartOf(int epoch, ReplicaLogView log, long logEnd) {
+        var previous = log.epochs().endOffsetFor(epoch - 1, logEnd).orElseThrow();
+        return new Diverged(previous.leaderEpoch(), previous.endOffset());
     }
 }

@@ -79,6 +79,13 @@ public sealed interface ReplicaEffect {
     /// Stops pushing to a follower.
     record StopPush(int follower) implements ReplicaEffect {}
 
+    /// Reads this log's [LogFingerprint] for the last epoch and the end offset of `open`, and
+    /// delivers it as a [ReplicaEvent.FingerprintRead]. A failed read needs no event, because the
+    /// follower repeats its request.
+    ///
+    /// @param peer the node that has sent `open`, or is to receive it
+    record ReadFingerprint(int peer, ReplicaMessage.OpenSession open) implements ReplicaEffect {}
+
     /// Appends batches from the leader with their existing offsets and epochs, and releases the
     /// buffer. The caller must then deliver `Appended` or `AppendRejected` before any other event.
     ///

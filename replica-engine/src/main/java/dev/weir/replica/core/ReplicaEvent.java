@@ -158,6 +158,10 @@ public sealed interface ReplicaEvent {
     /// be read.
     record PushFailed(int follower, ReplicationSessionId session) implements ReplicationEvent {}
 
+    /// A [ReplicaEffect.ReadFingerprint] with the same `peer` and `open` has completed.
+    record FingerprintRead(int peer, ReplicaMessage.OpenSession open, LogFingerprint fingerprint)
+            implements ReplicationEvent {}
+
     /// A [ReplicaEffect.TruncateTo] has completed and is durable.
     ///
     /// @param logEnd the new log end offset, exclusive; at most the requested offset

@@ -36,6 +36,8 @@ public sealed interface ReplicaMessage {
     ///   lacks committed records
     /// @param isDiskFull whether the follower's last append was rejected for lack of disk space
     /// @param purgeOffset the purge offset of the follower's log, or [#UNKNOWN_PURGE_OFFSET]
+    /// @param fingerprint that of the follower's log, or [LogFingerprint#NONE] if the leader epochs
+    ///   alone decide whether the logs match
     record OpenSession(
             ReplicationSessionId session,
             int leaderEpoch,
@@ -45,11 +47,36 @@ public sealed interface ReplicaMessage {
             int lastEpoch,
             long highWatermark,
             boolean isDiskFull,
-            long purgeOffset)
+            long purgeOffset,
+            LogFingerprint fingerprint)
             implements ToLeader {
 
         /// The purge offset of a follower whose version does not track it.
         public static final long UNKNOWN_PURGE_OFFSET = -1;
+
+        /// Creates a request without a fingerprint.
+        public OpenSession(
+                ReplicationSessionId session,
+                int leaderEpoch,
+                UUID directoryId,
+                ReplicationLane lane,
+                long fetchOffset,
+                int lastEpoch,
+                long highWatermark,
+                boolean isDiskFull,
+                long purgeOffset) {
+            this(
+                    session,
+                    leaderEpoch,
+                    directoryId,
+                    lane,
+                    fetchOffset,
+                    lastEpoch,
+                    highWatermark,
+                    isDiskFull,
+                    purgeOffset,
+                    LogFingerprint.NONE);
+        }
 
         /// Creates the request of a log from which no tombstone was removed.
         public OpenSession(
@@ -71,6 +98,20 @@ public sealed interface ReplicaMessage {
                     highWatermark,
                     isDiskFull,
                     0);
+        }
+
+        public OpenSession withFingerprint(LogFingerprint value) {
+            return new OpenSession(
+                    session,
+                    leaderEpoch,
+                    directoryId,
+                    lane,
+                    fetchOffset,
+                    lastEpoch,
+                    highWatermark,
+                    isDiskFull,
+                    purgeOffset,
+                    value);
         }
     }
 

@@ -383,6 +383,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                         pushStreams.advance(follower, ackedEnd);
                 case ReplicaEffect.ForcePush(int follower) -> pushStreams.forcePush(follower);
                 case ReplicaEffect.StopPush(int follower) -> pushStreams.stop(follower);
+                case ReplicaEffect.ReadFingerprint request ->
+                        new LogFingerprintReader(log, context, this::post).start(request);
                 case ReplicaEffect.TruncateTo(long offset) -> {
                     justAppended = null;
                     truncation.truncate(

@@ -362,6 +362,9 @@ final class ReplicaGroupSimulation {
                 case ReplicaEffect.AppendMarker _, ReplicaEffect.SendToCoordinator _ ->
                         throw ReplicaGroupInvariants.violation(
                                 "there are no transactions: " + effect);
+                case ReplicaEffect.ReadFingerprint _ ->
+                        throw ReplicaGroupInvariants.violation(
+                                "there is no quorum recovery: " + effect);
                 case ReplicaEffect.AdvancePushWindow _,
                         ReplicaEffect.ReportCommittedTruncation _,
                         ReplicaEffect.ReportAbortAfterUncleanElection _,

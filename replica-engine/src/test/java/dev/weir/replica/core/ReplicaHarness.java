@@ -268,6 +268,7 @@ final class ReplicaHarness {
 
     void step(ReplicaEvent event) {
         var before = appends.size();
+        var reads = new ArrayList<ReplicaEvent>();
         for (var effect : replica.step(event, nowMs)) {
             switch (effect) {
                 case ReplicaEffect.Append append -> appends.add(append);
@@ -280,6 +281,9 @@ final class ReplicaHarness {
                     otherEffects.add(append);
                     replicated = append;
                 }
+                case ReplicaEffect.ReadFingerprint(int peer, var open) ->
+                        reads.add(
+                                new ReplicaEvent.FingerprintRead(peer, open, LogFingerprint.NONE));
                 case ReplicaEffect other -> otherEffects.add(other);
             }
         }
@@ -293,6 +297,7 @@ final class ReplicaHarness {
             log.epochs = log.epochs.assign(((Pushed) append.batches()).epoch, append.baseOffset());
             step(new ReplicaEvent.Appended(endOffset));
         }
+        reads.forEach(this::step);
     }
 
     private void recordOutcome(String name, ProduceOutcome outcome) {

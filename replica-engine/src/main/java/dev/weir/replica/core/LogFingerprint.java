@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+/// The checksums of two batches, which show whether two logs have the same records in a leader
+/// epoch. After a quorum recovery, the epoch's number does not, because the lost and the recovered
+/// metadata may both have assigned it (ADR 0045).
+///
+/// Each value has the checksum of the header fields that compaction preserves in its high 32 bits,
+/// and that of the records in its low 32 bits. Either half is 0 if it is unknown: the first if the
+/// log lacks the batch, and the second also if compaction may have removed some of its records.
+///
+/// @param firstBatch for the first batch of the epoch, which compaction never removes
+/// @param lastBatch for the batch at which the follower's log ends, which retention removes last
+public record LogFingerprint(long firstBatch, long lastBatch) {
+
+    /// The value for a batch that a log lacks.
+    public static final long NO_BATCH = 0;
+
+    /// The fingerprint that differs from no other.
+    public static final LogFingerprint NONE = new LogFingerprint(NO_BATCH, NO_BATCH);
+
+    /// Returns the value for one batch.
+    ///
+    /// @param recordsChecksum 0 if unknown
+    public static long ofBatch(int headerChecksum, int recordsChecksum) {
+        return ((long) headerChecksum << Integer.SIZE) | Integer.toUnsignedLong(recordsChecksum);
+    }
+
+    /// Returns whether a checksum that both fingerprints have proves that the logs differ.
+    boolean differsFrom(LogFingerprint other) {
+        return batchesDiffer(firstBatch, other.firstBatch)
+                || batchesDiffer(lastBatch, other.lastBatch);
+    }
+
+    private static boolean batchesDiffer(long one, long other) {
+        return checksumsDiffer((int) (one >>> Integer.SIZE), (int) (other >>> Integer.SIZE))
+                || checksumsDiffer((int) one, (int) other);
+    }
+
+    private static boolean checksumsDiffer(int one, int other) {
+        return one != 0 && other != 0 && one != other;
+    }
+}
