@@ -72,6 +72,19 @@ public final class FairShare {
                         || usedBy(owner) + growth <= CLIENT_ID_FACTOR * free);
     }
 
+    /// Returns the largest growth for which [#fitsOrdinaryShare] holds, or 0 if there is none.
+    public long ordinaryShareLeft(ResourceOwner owner) {
+        double free = freeAfter(0);
+        double left = (OWNER_FACTOR * free - usedBy(owner.withoutClientId())) / (OWNER_FACTOR + 1);
+        if (!owner.clientId().isEmpty()) {
+            left =
+                    Math.min(
+                            left,
+                            (CLIENT_ID_FACTOR * free - usedBy(owner)) / (CLIENT_ID_FACTOR + 1));
+        }
+        return Math.max(0, (long) left);
+    }
+
     private double freeAfter(long growth) {
         return (double) limit - used - growth;
     }

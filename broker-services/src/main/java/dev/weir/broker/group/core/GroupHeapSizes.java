@@ -20,8 +20,11 @@ final class GroupHeapSizes {
     private static final int MEMBER_BYTES = 800;
     private static final int OFFSET_BYTES = 128;
 
-    /// The size of a pending offset in addition to its offset, with its producer's registration.
-    private static final int PENDING_BYTES = 256;
+    /// The size of a pending offset in addition to its offset.
+    private static final int PENDING_BYTES = 96;
+
+    /// The size of a producer's registration.
+    private static final int SENDER_BYTES = 256;
 
     private static final int NAME_BYTES = 96;
     private static final int INITIAL_COUNT_BYTES = 160;
@@ -58,11 +61,14 @@ final class GroupHeapSizes {
         return offset == null ? 0 : OFFSET_BYTES + ofText(offset.metadata());
     }
 
-    /// Returns the size of a pending offset, or 0 for null.
+    /// Returns the size of what the pending offsets of one sender share.
+    static long ofSender(PendingOffset.Sender sender) {
+        return SENDER_BYTES + ofText(sender.memberId());
+    }
+
+    /// Returns the size of a pending offset without its sender, or 0 for null.
     static long ofPending(@Nullable PendingOffset pending) {
-        return pending == null
-                ? 0
-                : PENDING_BYTES + ofOffset(pending.offset()) + ofText(pending.memberId());
+        return pending == null ? 0 : PENDING_BYTES + ofOffset(pending.offset());
     }
 
     /// Returns the size of a pending offset, less what it adds to the partition's committed offset

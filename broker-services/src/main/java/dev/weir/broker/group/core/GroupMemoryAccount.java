@@ -86,9 +86,8 @@ final class GroupMemoryAccount {
         if (isNewGroup) {
             bytes += GroupHeapSizes.ofGroup(name);
         }
-        boolean isAdmitted =
-                memory.admits(caller, bytes, isNewGroup)
-                        && memory.admitsTemporarily(caller, growth.temporaryBytes);
+        bytes += memory.bytesBeyondReserve(caller, growth.temporaryBytes);
+        boolean isAdmitted = memory.admits(caller, bytes, isNewGroup);
         if (isAdmitted) {
             subscribedBytes = Math.max(subscribedBytes, growth.subscribedBytes);
             reserve(growth.selectors);
@@ -261,8 +260,11 @@ final class GroupMemoryAccount {
     }
 
     private Growth ofPending(GroupEvent.TransactionalCommit commit) {
-        long bytes = 0;
-        long temporaryBytes = 0;
+        var sender =
+                new PendingOffset.Sender(
+                        commit.producer().producerId(), commit.identity().memberId());
+        long bytes = contents.hasPendingOffsets(sender) ? 0 : GroupHeapSizes.ofSender(sender);
+        long temporaryBytes = bytes;
         for (var offset : commit.offsets().entrySet()) {
             var committed = contents.offsets().get(offset.getKey());
             var before = contents.pendingOffsets().get(offset.getKey());

@@ -7,14 +7,20 @@ import dev.weir.common.ResourceUsage;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.HashMap;
+import java.util.Map;
+
 /// Limits the estimated heap usage of the consumer groups in one partition of `__consumer_offsets`,
 /// and divides it among their owners with a [FairShare].
 ///
 /// An owner is refused new groups before it has used up its share, so that its existing groups can
-/// still grow and replace their members. The memory that is released when a transaction commits has
-/// a separate limit, so that running applications can still commit. State that is loaded from the
-/// log is always counted, even above the limits, but an owner's excess over its share does not
-/// count against the others.
+/// still grow and replace their members. State that is loaded from the log is always counted, even
+/// above the limits, but an owner's excess over its share does not count against the others.
+///
+/// The memory that is released when a transaction commits is *temporary*. It has a reserve beyond
+/// the limit, so that applications can still commit when their groups cannot grow. What does not
+/// fit an owner's share of the reserve counts against its share of the limit, so that a large group
+/// can have a pending offset for each of its partitions.
 ///
 /// Super users may create groups up to the limit, because a restore or a migration makes them the
 /// owner of the groups of all users.
@@ -29,11 +35,14 @@ public final class GroupMemoryBudget {
     /// still replace their members when new groups are refused.
     private static final int SYSTEM_OVERDRAFT_DIVISOR = 16;
 
-    private static final int TEMPORARY_DIVISOR = 4;
+    private static final int RESERVE_DIVISOR = 4;
 
-    private final FairShareWithExcess lasting;
-    private final FairShareWithExcess temporary;
-    private long temporaryBytes;
+    private final FairShareWithExcess shares;
+    private final FairShare reserve;
+
+    /// The temporary bytes that are counted in [#shares]. They are the first to be released.
+    private final Map<ResourceOwner, Long> beyondReserve = new HashMap<>();
+
     private volatile long usedBytes;
 
     /// Null after a change.
@@ -41,24 +50,14 @@ public final class GroupMemoryBudget {
 
     /// @param limitBytes the size that the owners share; at least 1
     public GroupMemoryBudget(long limitBytes) {
-        this(limitBytes, temporaryShare(limitBytes));
-    }
-
-    /// @param temporary the limit for open transactions, which several budgets may share
-    GroupMemoryBudget(long limitBytes, FairShareWithExcess temporary) {
-        this.lasting = new FairShareWithExcess(limitBytes);
-        this.temporary = temporary;
-    }
-
-    /// Creates the limit for the open transactions of groups that may use `limitBytes` otherwise.
-    static FairShareWithExcess temporaryShare(long limitBytes) {
-        return new FairShareWithExcess(Math.max(1, limitBytes / TEMPORARY_DIVISOR));
+        this.shares = new FairShareWithExcess(limitBytes);
+        this.reserve = new FairShare(Math.max(1, limitBytes / RESERVE_DIVISOR));
     }
 
     /// Returns the most that a budget with this limit admits for users, including the bytes for
     /// open transactions.
     public static long maxUsedBytes(long limitBytes) {
-        return limitBytes + limitBytes / TEMPORARY_DIVISOR;
+        return limitBytes + limitBytes / RESERVE_DIVISOR;
     }
 
     /// Returns the number of bytes in use, including those for open transactions.
@@ -68,54 +67,63 @@ public final class GroupMemoryBudget {
 
     /// Returns the limit, in bytes.
     public long limitBytes() {
-        return lasting.total().limit();
+        return shares.total().limit();
     }
 
-    /// Returns the usage and its largest owners, without the bytes for open transactions.
+    /// Returns the usage and its largest owners, without the reserve for open transactions.
     public ResourceUsage usage() {
         if (usage == null) {
-            usage = ResourceUsage.of(RESOURCE, lasting.total());
+            usage = ResourceUsage.of(RESOURCE, shares.total());
         }
         return usage;
     }
 
     /// Describes for an error message how much an owner holds. It must be sanitized.
     public String describe(ResourceOwner owner) {
-        var text = lasting.total().describe(owner, "bytes");
-        return temporary.total().usedBy(owner.withoutClientId()) == 0
+        var text = shares.total().describe(owner, "bytes");
+        return reserve.usedBy(owner.withoutClientId()) == 0
                 ? text
-                : text
-                        + "; for offsets in open transactions, "
-                        + temporary.total().describe(owner, "bytes");
+                : text + "; for offsets in open transactions, " + reserve.describe(owner, "bytes");
     }
 
     /// Returns whether an owner may add this many bytes to a group. It may always add none.
     boolean admits(ResourceOwner owner, long growthBytes, boolean isNewGroup) {
         if (owner.kind() == ResourceOwner.Kind.SYSTEM && growthBytes > 0) {
             long overdraftBytes = isNewGroup ? 0 : limitBytes() / SYSTEM_OVERDRAFT_DIVISOR;
-            return growthBytes - overdraftBytes <= lasting.freeBytesFor(owner);
+            return growthBytes - overdraftBytes <= shares.freeBytesFor(owner);
         }
         return isNewGroup
-                ? lasting.admitsNewItem(owner, growthBytes)
-                : lasting.admits(owner, growthBytes);
+                ? shares.admitsNewItem(owner, growthBytes)
+                : shares.admits(owner, growthBytes);
     }
 
-    /// Returns whether an owner may add this many bytes until its transaction ends.
-    boolean admitsTemporarily(ResourceOwner owner, long growthBytes) {
-        return temporary.admits(owner, growthBytes);
+    /// Returns how much of a temporary growth does not fit the owner's share of the reserve, and
+    /// must therefore be [admitted][#admits] like any other growth.
+    long bytesBeyondReserve(ResourceOwner owner, long growthBytes) {
+        return growthBytes <= 0 ? 0 : Math.max(0, growthBytes - reserve.ordinaryShareLeft(owner));
     }
 
     /// @param bytes negative to release
     void add(ResourceOwner owner, long bytes) {
-        lasting.add(owner, bytes);
+        shares.add(owner, bytes);
         usage = null;
-        usedBytes = lasting.total().used() + temporaryBytes;
+        usedBytes = shares.total().used() + reserve.used();
     }
 
     /// Like [#add], for the bytes that are released when a transaction commits.
     void addTemporarily(ResourceOwner owner, long bytes) {
-        temporary.add(owner, bytes);
-        temporaryBytes += bytes;
-        usedBytes = lasting.total().used() + temporaryBytes;
+        long beyondBytes =
+                bytes < 0
+                        ? Math.max(bytes, -beyondReserve.getOrDefault(owner, 0L))
+                        : bytesBeyondReserve(owner, bytes);
+        reserve.add(owner, bytes - beyondBytes);
+        if (beyondBytes != 0) {
+            beyondReserve.merge(
+                    owner,
+                    beyondBytes,
+                    (before, more) -> before + more == 0 ? null : before + more);
+            add(owner, beyondBytes);
+        }
+        usedBytes = shares.total().used() + reserve.used();
     }
 }

@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 /// usage.
 ///
 /// A node must load every partition that it leads, and clients choose the partition with their
-/// group ids. The limit therefore applies to a partition instead of a node. Whichever nodes have
-/// admitted the groups, one node can then hold all of them.
+/// group ids. All limits therefore apply to a partition instead of a node. Whichever nodes have
+/// admitted the groups and their pending offsets, one node can then hold all of them.
 ///
 /// Only the coordinator thread may use the budgets and call [#sample]. The other methods are
 /// thread-safe.
@@ -21,10 +21,6 @@ public final class NodeGroupMemory {
 
     /// The name of [#fullestPartition] in a [ResourceUsage].
     public static final String PARTITION_RESOURCE = "consumer-groups-partition";
-
-    /// The offsets in open transactions are short-lived, and one group can have many. They share
-    /// one limit per node, which leaves space for those of two other nodes.
-    private static final int COORDINATORS_PER_NODE = 3;
 
     private final List<GroupMemoryBudget> budgets;
     private final long partitionLimitBytes;
@@ -34,11 +30,8 @@ public final class NodeGroupMemory {
     /// @param partitionLimitBytes the limit of each budget; at least 1
     public NodeGroupMemory(int partitionCount, long partitionLimitBytes) {
         this.partitionLimitBytes = partitionLimitBytes;
-        var temporary =
-                GroupMemoryBudget.temporaryShare(
-                        partitionCount * partitionLimitBytes / COORDINATORS_PER_NODE);
         budgets =
-                Stream.generate(() -> new GroupMemoryBudget(partitionLimitBytes, temporary))
+                Stream.generate(() -> new GroupMemoryBudget(partitionLimitBytes))
                         .limit(partitionCount)
                         .toList();
         usage = ResourceUsage.sum(GroupMemoryBudget.RESOURCE, partitionLimitBytes, List.of());

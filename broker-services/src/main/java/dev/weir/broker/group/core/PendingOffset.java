@@ -15,6 +15,18 @@ public record PendingOffset(
         String memberId,
         boolean isStreamMember) {
 
+    /// The producer and the member that pending offsets were sent for.
+    record Sender(long producerId, String memberId) {}
+
+    /// Shares the member id among all offsets, because its memory is counted once for each sender.
+    public PendingOffset {
+        memberId = memberId.intern();
+    }
+
+    Sender sender() {
+        return new Sender(producerId(), memberId);
+    }
+
     /// Returns the id of the transaction's producer.
     public long producerId() {
         return producer.producerId();

@@ -30,6 +30,10 @@ public final class PersistentGroupState {
     private final SortedMap<TopicIdPartition, PendingOffset> pendingOffsets = new TreeMap<>();
     private final Map<TopicSelector, InitialPartitionCount> initialCounts = new HashMap<>();
     private final Map<TopicIdPartition, String> owners = new HashMap<>();
+
+    /// The number of pending offsets of each sender that has any.
+    private final Map<PendingOffset.Sender, Integer> pendingCounts = new HashMap<>();
+
     private long emptySinceMs;
     private long heapBytes;
     private long temporaryBytes;
@@ -122,6 +126,21 @@ public final class PersistentGroupState {
         temporaryBytes +=
                 GroupHeapSizes.ofTemporary(committed, pending)
                         - GroupHeapSizes.ofTemporary(oldCommitted, oldPending);
+        if (pending != null) {
+            countPending(pending.sender(), 1);
+        }
+        if (oldPending != null) {
+            countPending(oldPending.sender(), -1);
+        }
+    }
+
+    private void countPending(PendingOffset.Sender sender, int change) {
+        int sendersBefore = pendingCounts.size();
+        pendingCounts.merge(
+                sender, change, (before, more) -> before + more == 0 ? null : before + more);
+        long bytes = (pendingCounts.size() - sendersBefore) * GroupHeapSizes.ofSender(sender);
+        heapBytes += bytes;
+        temporaryBytes += bytes;
     }
 
     private void addOwner(MemberState member) {
@@ -182,6 +201,10 @@ public final class PersistentGroupState {
     /// Returns a read-only view of the offsets of open transactions. A partition has at most one.
     public SortedMap<TopicIdPartition, PendingOffset> pendingOffsets() {
         return Collections.unmodifiableSortedMap(pendingOffsets);
+    }
+
+    boolean hasPendingOffsets(PendingOffset.Sender sender) {
+        return pendingCounts.containsKey(sender);
     }
 
     /// Returns whether an open transaction may still change the partition's committed offset.

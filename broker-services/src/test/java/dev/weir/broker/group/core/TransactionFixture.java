@@ -23,7 +23,7 @@ public final class TransactionFixture {
 
     private final GroupFixture groups;
     private final long producerId;
-    private final String transactionalId;
+    final String transactionalId;
 
     /// The epoch of the current transaction.
     short epoch;
