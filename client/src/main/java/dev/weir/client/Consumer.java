@@ -3,6 +3,7 @@ package dev.weir.client;
 
 import dev.weir.api.v1.TransactionOffsets;
 import dev.weir.client.core.GroupTopicPartition;
+import dev.weir.client.core.OffsetAndEpoch;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -281,7 +282,8 @@ public final class Consumer implements AutoCloseable {
         if (member == null) {
             throw GroupMemberMessages.fenced(List.copyOf(offsets.keySet()));
         }
-        transactionalOffsets.putAll(groupOffsets);
+        groupOffsets.forEach(
+                (partition, sent) -> transactionalOffsets.put(partition, sent.offset()));
         return GroupMemberMessages.transactionOffsets(config.groupId(), member, groupOffsets);
     }
 
@@ -349,10 +351,29 @@ public final class Consumer implements AutoCloseable {
         return offsets.keySet().stream().filter(each -> !assigned.containsKey(each)).toList();
     }
 
-    private Map<GroupTopicPartition, Long> groupOffsets(Map<TopicPartition, Long> offsets) {
-        var groupOffsets = new LinkedHashMap<GroupTopicPartition, Long>();
-        offsets.forEach((partition, offset) -> groupOffsets.put(groupPartition(partition), offset));
+    private Map<GroupTopicPartition, OffsetAndEpoch> groupOffsets(
+            Map<TopicPartition, Long> offsets) {
+        var groupOffsets = new LinkedHashMap<GroupTopicPartition, OffsetAndEpoch>();
+        offsets.forEach(
+                (partition, offset) ->
+                        groupOffsets.put(groupPartition(partition), supplied(partition, offset)));
         return groupOffsets;
+    }
+
+    /// Adds the leader epoch to an offset that the application supplies. Unless it is the current
+    /// progress, it may belong to a record that was returned before the log diverged.
+    private OffsetAndEpoch supplied(TopicPartition partition, long offset) {
+        if (withoutPosition.contains(partition)) {
+            return OffsetAndEpoch.of(offset);
+        }
+        return progress.processedOffset(partition).equals(OptionalLong.of(offset))
+                ? reached(partition, offset)
+                : new OffsetAndEpoch(offset, reader.cursor(partition).earliestEpochAt(offset));
+    }
+
+    /// Adds the leader epoch to an offset that the reader has reached in the current log.
+    private OffsetAndEpoch reached(TopicPartition partition, long offset) {
+        return new OffsetAndEpoch(offset, reader.cursor(partition).epochAt(offset));
     }
 
     /// Returns an unmodifiable snapshot of the assigned partitions, including paused ones. The
@@ -369,7 +390,7 @@ public final class Consumer implements AutoCloseable {
         var topicId = GroupMemberMessages.topicId(groupPartition(partition));
         lastPolled = null;
         withoutPosition.remove(partition);
-        reader.assign(partition, position, topicId);
+        reader.seek(partition, position, topicId);
         if (pausedWithoutPosition.remove(partition)) {
             reader.pause(partition);
         }
@@ -562,9 +583,10 @@ public final class Consumer implements AutoCloseable {
     /// Returns whether a partition has returned with an offset below that of this member's last
     /// transaction. The assignment may be older than the commit, so its offset is not safe to
     /// resume at.
-    private boolean precedesTransaction(Map.Entry<GroupTopicPartition, OptionalLong> added) {
+    private boolean precedesTransaction(
+            Map.Entry<GroupTopicPartition, Optional<OffsetAndEpoch>> added) {
         var sent = transactionalOffsets.get(added.getKey());
-        return sent != null && added.getValue().orElse(-1) < sent;
+        return sent != null && added.getValue().map(OffsetAndEpoch::offset).orElse(-1L) < sent;
     }
 
     /// Starts reading a newly assigned partition.
@@ -574,17 +596,19 @@ public final class Consumer implements AutoCloseable {
     ///   of its records predates the group.
     private void startPartition(
             GroupTopicPartition partition,
-            OptionalLong committed,
+            Optional<OffsetAndEpoch> committed,
             boolean isCreatedAfterSubscription) {
         var topicPartition = topicPartition(partition);
         assigned.put(topicPartition, partition);
         var defaultStart =
                 isCreatedAfterSubscription ? StartPosition.EARLIEST : config.autoOffsetReset();
-        var start = committed.isPresent() ? StartPosition.at(committed.getAsLong()) : defaultStart;
-        if (start == null) {
+        var topicId = GroupMemberMessages.topicId(partition);
+        if (committed.isPresent()) {
+            reader.assign(topicPartition, committed.get(), topicId);
+        } else if (defaultStart == null) {
             withoutPosition.add(topicPartition);
         } else {
-            reader.assign(topicPartition, start, GroupMemberMessages.topicId(partition));
+            reader.assign(topicPartition, defaultStart, topicId);
         }
     }
 
@@ -621,12 +645,17 @@ public final class Consumer implements AutoCloseable {
     }
 
     /// Returns the offsets up to which the application has processed these partitions.
-    private Map<GroupTopicPartition, Long> positions(Collection<TopicPartition> partitions) {
-        var positions = new LinkedHashMap<GroupTopicPartition, Long>();
+    private Map<GroupTopicPartition, OffsetAndEpoch> positions(
+            Collection<TopicPartition> partitions) {
+        var positions = new LinkedHashMap<GroupTopicPartition, OffsetAndEpoch>();
         for (var partition : partitions) {
             if (!withoutPosition.contains(partition)) {
                 progress.processedOffset(partition)
-                        .ifPresent(offset -> positions.put(groupPartition(partition), offset));
+                        .ifPresent(
+                                offset ->
+                                        positions.put(
+                                                groupPartition(partition),
+                                                reached(partition, offset)));
             }
         }
         return positions;
@@ -634,13 +663,16 @@ public final class Consumer implements AutoCloseable {
 
     /// Returns the offsets to commit on close, excluding the unprocessed records of an interrupted
     /// loop.
-    private Map<GroupTopicPartition, Long> finalPositions() {
+    private Map<GroupTopicPartition, OffsetAndEpoch> finalPositions() {
         var positions = positions(assigned.keySet());
         var records = lastPolled;
         if (records != null && assigned.containsKey(records.partition())) {
             records.interruptedOffset()
                     .ifPresent(
-                            offset -> positions.put(groupPartition(records.partition()), offset));
+                            offset ->
+                                    positions.put(
+                                            groupPartition(records.partition()),
+                                            reached(records.partition(), offset)));
         }
         return positions;
     }

@@ -3,6 +3,7 @@ package dev.weir.client;
 
 import com.google.protobuf.ByteString;
 
+import dev.weir.api.v1.AssignedPartition;
 import dev.weir.api.v1.Assignment;
 import dev.weir.api.v1.CommitResult;
 import dev.weir.api.v1.GroupOffset;
@@ -12,10 +13,12 @@ import dev.weir.api.v1.Subscription;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.api.v1.TransactionOffsets;
 import dev.weir.client.core.CommitOutcome;
+import dev.weir.client.core.FetchPosition;
 import dev.weir.client.core.GroupMemberEffect;
 import dev.weir.client.core.GroupTopicPartition;
 import dev.weir.client.core.MemberAssignment;
 import dev.weir.client.core.MembershipEndReason;
+import dev.weir.client.core.OffsetAndEpoch;
 
 import java.util.HashSet;
 import java.util.HexFormat;
@@ -23,7 +26,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -76,7 +78,9 @@ final class GroupMemberMessages {
     }
 
     static TransactionOffsets transactionOffsets(
-            String group, MemberAssignment member, Map<GroupTopicPartition, Long> offsets) {
+            String group,
+            MemberAssignment member,
+            Map<GroupTopicPartition, OffsetAndEpoch> offsets) {
         var message =
                 TransactionOffsets.newBuilder()
                         .setGroup(group)
@@ -86,12 +90,16 @@ final class GroupMemberMessages {
         return message.build();
     }
 
-    private static GroupOffset offset(GroupTopicPartition partition, long offset) {
-        return GroupOffset.newBuilder()
-                .setTopic(topicRef(partition))
-                .setPartition(partition.partition())
-                .setOffset(offset)
-                .build();
+    private static GroupOffset offset(GroupTopicPartition partition, OffsetAndEpoch offset) {
+        var message =
+                GroupOffset.newBuilder()
+                        .setTopic(topicRef(partition))
+                        .setPartition(partition.partition())
+                        .setOffset(offset.offset());
+        if (offset.hasEpoch()) {
+            message.setLeaderEpoch(offset.leaderEpoch());
+        }
+        return message.build();
     }
 
     /// Returns whether offsets were rejected because the member does not own their partitions.
@@ -100,7 +108,7 @@ final class GroupMemberMessages {
     }
 
     static MemberAssignment assignment(Assignment assignment) {
-        var partitions = new LinkedHashMap<GroupTopicPartition, OptionalLong>();
+        var partitions = new LinkedHashMap<GroupTopicPartition, Optional<OffsetAndEpoch>>();
         var createdAfterSubscription = new HashSet<GroupTopicPartition>();
         for (var each : assignment.getPartitionsList()) {
             var partition =
@@ -111,17 +119,23 @@ final class GroupMemberMessages {
             if (each.getCreatedAfterSubscription()) {
                 createdAfterSubscription.add(partition);
             }
-            partitions.put(
-                    partition,
-                    each.hasCommittedOffset()
-                            ? OptionalLong.of(each.getCommittedOffset())
-                            : OptionalLong.empty());
+            partitions.put(partition, committed(each));
         }
         return new MemberAssignment(
                 assignment.getMemberId(),
                 assignment.getMemberEpoch(),
                 partitions,
                 createdAfterSubscription);
+    }
+
+    private static Optional<OffsetAndEpoch> committed(AssignedPartition partition) {
+        int epoch =
+                partition.hasCommittedLeaderEpoch()
+                        ? partition.getCommittedLeaderEpoch()
+                        : FetchPosition.NO_EPOCH;
+        return partition.hasCommittedOffset()
+                ? Optional.of(new OffsetAndEpoch(partition.getCommittedOffset(), epoch))
+                : Optional.empty();
     }
 
     /// Converts the result of an offset commit.

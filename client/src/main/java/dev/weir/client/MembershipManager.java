@@ -16,6 +16,7 @@ import dev.weir.client.core.GroupMemberEffect;
 import dev.weir.client.core.GroupTopicPartition;
 import dev.weir.client.core.MemberAssignment;
 import dev.weir.client.core.MembershipEndReason;
+import dev.weir.client.core.OffsetAndEpoch;
 
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
@@ -128,7 +129,7 @@ final class MembershipManager {
     ///
     /// @return a future that completes when the offsets are stored, or fails with a
     ///   [ClientException]
-    CompletableFuture<Void> commit(Map<GroupTopicPartition, Long> offsets) {
+    CompletableFuture<Void> commit(Map<GroupTopicPartition, OffsetAndEpoch> offsets) {
         var commit = new CompletableFuture<Void>();
         step((core, nowNs) -> core.commit(offsets, commit, nowNs));
         return commit;

@@ -207,11 +207,11 @@ final class PartitionFetchState {
         bufferedBytes = 0;
     }
 
-    /// Returns whether the next response may come from a log that has lost records which this
+    /// Returns whether the next response may come from a log that has lost records below what this
     /// reader has received. Only a leader checks that, and only when a subscription starts.
     boolean isNextResponseUnvalidated() {
-        boolean hasBatches = cursor.lastFetchedEpoch() >= 0 || !buffered.isEmpty();
-        return hasBatches && (isStarted || !replica.address().isEmpty());
+        boolean canDiverge = cursor.lastFetchedEpoch() >= 0 || !buffered.isEmpty();
+        return canDiverge && (isStarted || !replica.address().isEmpty());
     }
 
     /// Returns whether the partition has no subscription and is ready for one.

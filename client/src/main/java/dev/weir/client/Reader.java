@@ -6,6 +6,8 @@ import com.google.protobuf.ByteString;
 import dev.weir.api.v1.FetchResponse;
 import dev.weir.api.v1.FetchServiceGrpc;
 import dev.weir.api.v1.ListOffsetsRequest;
+import dev.weir.client.core.FetchPosition;
+import dev.weir.client.core.OffsetAndEpoch;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordFormatException;
@@ -38,7 +40,8 @@ import java.util.concurrent.TimeUnit;
 ///
 /// If a partition loses records that the reader has returned, as in an unclean election, new
 /// records take their offsets. The reader then logs a warning and moves back to where the log
-/// diverged, so offsets can repeat. This requires a batch to have been polled since the last seek.
+/// diverged, so offsets can repeat. It cannot detect a loss that precedes the first response after
+/// [#assign(TopicPartition, StartPosition)].
 ///
 /// Not thread-safe, except for [#wakeup] and [#skippedBatches].
 public final class Reader implements AutoCloseable {
@@ -94,6 +97,33 @@ public final class Reader implements AutoCloseable {
     void assign(TopicPartition partition, StartPosition start, ByteString topicId) {
         dropCurrentFetch(partition);
         subscriptions.assign(partition, start, topicId);
+    }
+
+    /// Starts reading a partition at a committed offset. The leader first validates it with its
+    /// epoch, if it has one.
+    void assign(TopicPartition partition, OffsetAndEpoch committed, ByteString topicId) {
+        assign(partition, StartPosition.at(committed.offset()), topicId);
+        assignment(partition).cursor.assumeEpoch(committed.leaderEpoch());
+    }
+
+    /// Like [#assign(TopicPartition, StartPosition, ByteString)], but an offset that this reader
+    /// has passed keeps its leader epoch, so that the leader validates it.
+    void seek(TopicPartition partition, StartPosition start, ByteString topicId) {
+        var previous = subscriptions.find(partition);
+        assign(partition, start, topicId);
+        if (previous != null) {
+            assignment(partition).cursor.inheritEpochs(previous.cursor);
+        }
+    }
+
+    /// Moves an assigned partition back to an offset that this reader has passed.
+    void rewind(TopicPartition partition, long offset) {
+        seek(partition, StartPosition.at(offset), assignment(partition).topicId());
+    }
+
+    /// Returns the position of an assigned partition, with its leader epochs.
+    FetchPosition cursor(TopicPartition partition) {
+        return assignment(partition).cursor;
     }
 
     /// Stops reading a partition and discards its buffered records.
@@ -530,6 +560,9 @@ public final class Reader implements AutoCloseable {
                 response.hasStartOffset()
                         ? OptionalLong.of(response.getStartOffset())
                         : OptionalLong.empty());
+        if (response.hasStartOffset()) {
+            assignment.cursor.assumeEpoch(response.getLeaderEpoch());
+        }
         assignment.cursor.onLastStableOffset(
                 response.hasLastStableOffset()
                         ? response.getLastStableOffset()

@@ -188,7 +188,7 @@ final class RecordHandlerDispatcher implements ProcessingProgress, AutoCloseable
             reader.resume(lane.partition);
             if (lane.firstUnprocessedOffset().isPresent()) {
                 long offset = processedOffset(lane.partition).orElseThrow();
-                reader.assign(lane.partition, StartPosition.at(offset));
+                reader.rewind(lane.partition, offset);
             }
         }
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -204,6 +206,56 @@ class UncleanElectionTest {
             assertThat(direct.admin().listGroupOffsets("running", Set.of()).values())
                     .containsExactly(4L);
         }
+    }
+
+    @Test
+    void consumersSkipNothingAfterALateCommitOrWhileTheLeaderIsDown() {
+        produce(3);
+        consume("resumed", 1);
+        operator.awaitHealthyExceptFor("TOO_FEW_VOTERS");
+        cluster.stop(3);
+        awaitExplanation("in sync 2 of");
+        produce(3);
+        consume("resumed", 5);
+        var partition = new dev.weir.client.TopicPartition("t", 0);
+        try (var client = WeirClient.connect(operator.address(1, Listener.CLIENT).toString());
+                var late = client.consumer(manual("late"));
+                var rewound = client.consumer(manual("rewound"))) {
+            assertThat(poll(late::poll, 6)).endsWith(5L);
+            assertThat(poll(rewound::poll, 6)).endsWith(5L);
+            cluster.stop(2);
+            cluster.start(3);
+            awaitExplanation("would elect node 3");
+            operator.run(ELECT + " --yes").succeeded();
+            produce(4);
+
+            late.commitSync(Map.of(partition, 5L));
+            assertThat(client.admin().listGroupOffsets("late", Set.of()).values())
+                    .containsExactly(3L);
+            rewound.seek(partition, StartPosition.at(5));
+            assertThat(poll(rewound::poll, 1)).containsExactly(3L);
+
+            // Node 2 keeps the coordinator available, but must not take over the partition.
+            cluster.start(2);
+            operator.run("cluster reassign t --partition 0 --to 3 --wait").succeeded();
+            cluster.stop(3);
+            awaitExplanation("no leader");
+            try (var resumed = client.consumer(manual("resumed"))) {
+                await("the partition is assigned")
+                        .untilAsserted(
+                                () -> {
+                                    assertThat(resumed.poll(Duration.ofMillis(10))).isEmpty();
+                                    assertThat(resumed.assignment()).contains(partition);
+                                });
+                assertThat(resumed.position(partition)).hasValue(6);
+                cluster.start(3);
+                assertThat(poll(resumed::poll, 1)).containsExactly(3L);
+            }
+        }
+    }
+
+    private static ConsumerConfig manual(String group) {
+        return ConsumerConfig.builder(group).topics("t").manualCommit().build();
     }
 
     @Test

@@ -11,6 +11,7 @@ import dev.weir.client.core.GroupMemberEffect;
 import dev.weir.client.core.GroupTopicPartition;
 import dev.weir.client.core.MemberAssignment;
 import dev.weir.client.core.MembershipEndReason;
+import dev.weir.client.core.OffsetAndEpoch;
 import dev.weir.common.TopicIdPartition;
 
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
@@ -132,14 +134,21 @@ final class SimGroupConsumer extends SimGroupClient {
                 .forEach(
                         (partition, start) ->
                                 readPositions.startReading(
-                                        memberId, toTopicPartition(partition), start));
+                                        memberId,
+                                        toTopicPartition(partition),
+                                        start.isPresent()
+                                                ? OptionalLong.of(start.get().offset())
+                                                : OptionalLong.empty()));
     }
 
     private void commit(Collection<TopicIdPartition> partitions) {
-        var offsets = new LinkedHashMap<GroupTopicPartition, Long>();
+        var offsets = new LinkedHashMap<GroupTopicPartition, OffsetAndEpoch>();
         readPositions
                 .offsetsToCommit(partitions)
-                .forEach((partition, offset) -> offsets.put(toGroupPartition(partition), offset));
+                .forEach(
+                        (partition, offset) ->
+                                offsets.put(
+                                        toGroupPartition(partition), OffsetAndEpoch.of(offset)));
         pendingCommits.put(
                 ++lastCommit, new Commit(engine.nowMs(), readPositions.snapshot(partitions)));
         step(member().commit(offsets, lastCommit, nowNs()));
@@ -242,7 +251,7 @@ final class SimGroupConsumer extends SimGroupClient {
                         (partition, offset) -> {
                             var marked =
                                     readPositions.markedOffset(
-                                            memberId, toTopicPartition(partition), offset);
+                                            memberId, toTopicPartition(partition), offset.offset());
                             sent.put(partition, marked);
                             offsets.put(toTopicPartition(partition), marked);
                         });
@@ -269,11 +278,13 @@ final class SimGroupConsumer extends SimGroupClient {
         switch (effect) {
             case GroupEffect.Assigned assigned -> {
                 memberId = assigned.memberId();
-                var partitions = new LinkedHashMap<GroupTopicPartition, OptionalLong>();
+                var partitions = new LinkedHashMap<GroupTopicPartition, Optional<OffsetAndEpoch>>();
                 for (var assignedPartition : assigned.partitions()) {
                     partitions.put(
                             toGroupPartition(assignedPartition.partition()),
-                            assignedPartition.committedOffset());
+                            assignedPartition.committedOffset().stream()
+                                    .mapToObj(OffsetAndEpoch::of)
+                                    .findAny());
                 }
                 step(
                         member().onAssignment(

@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -26,7 +25,9 @@ import java.util.concurrent.ConcurrentHashMap;
 /// After an unclean election, new records take the offsets of the lost ones. An offset whose leader
 /// epoch is below the partition's last unclean epoch is therefore lowered to the end of its epoch
 /// in the leader's log. The stored offset does not change. An offset is returned as it is if it has
-/// no epoch, or if the leader is unavailable, so that one partition cannot stop a whole group.
+/// no epoch, or if the leader is unavailable, so that one partition cannot stop a whole group. The
+/// consumer also receives the epoch, with which it has the leader validate the offset before it
+/// reads.
 ///
 /// Thread-safe; never blocks. Results do not fail, and are complete on return unless a leader must
 /// be asked.
@@ -48,23 +49,6 @@ public final class CommittedOffsetValidator {
     CommittedOffsetValidator(MetadataSource metadata, LogTails tails) {
         this.metadata = metadata;
         this.tails = tails;
-    }
-
-    /// Adds the partition's current leader epoch to an offset that a gRPC consumer commits, because
-    /// that API has no field for the epoch. The consumed records are from this epoch or an earlier
-    /// one, unless the metadata is behind, which can only make a later rewind too long.
-    CommittedOffset withCurrentEpoch(TopicIdPartition partition, CommittedOffset offset) {
-        return metadata.image()
-                .topics()
-                .partition(partition)
-                .map(
-                        state ->
-                                new CommittedOffset(
-                                        offset.offset(),
-                                        OptionalInt.of(state.leaderEpoch()),
-                                        offset.metadata(),
-                                        offset.committedAtMs()))
-                .orElse(offset);
     }
 
     /// Returns the offsets at which consumers resume.
@@ -138,7 +122,7 @@ public final class CommittedOffsetValidator {
             LOG.warn(
                     "Cannot validate {} offset(s) that group {} committed before an unclean"
                             + " election, because their leaders are unavailable; a consumer that"
-                            + " resumes now may skip records",
+                            + " resumes now may skip records unless it validates them itself",
                     epochs.size() - ends.size(),
                     group);
         }

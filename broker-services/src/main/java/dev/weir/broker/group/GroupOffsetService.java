@@ -37,6 +37,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -100,7 +101,11 @@ public final class GroupOffsetService {
 
     /// A committed offset and the name of its topic.
     public record FetchedOffset(
-            String topic, TopicIdPartition partition, long offset, String metadata) {}
+            String topic,
+            TopicIdPartition partition,
+            long offset,
+            OptionalInt leaderEpoch,
+            String metadata) {}
 
     /// A copy of a group's committed offsets, from which each entry of a request selects its part.
     @FunctionalInterface
@@ -249,7 +254,11 @@ public final class GroupOffsetService {
                     if (topic.isPresent() && each.isPosition() && isRequested.test(id)) {
                         fetched.add(
                                 new FetchedOffset(
-                                        topic.get().name(), id, each.offset(), each.metadata()));
+                                        topic.get().name(),
+                                        id,
+                                        each.offset(),
+                                        each.leaderEpoch(),
+                                        each.metadata()));
                     }
                 });
         return fetched;
@@ -378,7 +387,7 @@ public final class GroupOffsetService {
                             var offsets = new TreeMap<TopicIdPartition, CommittedOffset>();
                             for (var each : commit.offsets()) {
                                 var id = partition(each.partition, caller);
-                                offsets.put(id, validator.withCurrentEpoch(id, each.offset));
+                                offsets.put(id, each.offset);
                                 GroupApiErrors.requireOffset(each.offset);
                             }
                             // Nobody needs the offsets of a topic that is deleted meanwhile.

@@ -97,8 +97,7 @@ final class LocalMemberStream implements MemberStream, CoordinatorListener<Group
             // names are dropped, because nobody needs the offsets of a deleted topic.
             topicId(each.partition().topic())
                     .map(id -> new TopicIdPartition(id, each.partition().number()))
-                    .ifPresent(
-                            id -> offsets.put(id, validator.withCurrentEpoch(id, each.offset())));
+                    .ifPresent(id -> offsets.put(id, each.offset()));
         }
         return new GroupEvent.Committed(streamId, commit.requestId(), commit.epoch(), offsets);
     }

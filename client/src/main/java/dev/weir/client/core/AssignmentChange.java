@@ -3,7 +3,7 @@ package dev.weir.client.core;
 
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.Set;
 
 /// The partitions that a consumer has lost, must revoke and has been newly assigned. The consumer
@@ -19,5 +19,5 @@ import java.util.Set;
 public record AssignmentChange(
         List<GroupTopicPartition> lost,
         List<GroupTopicPartition> revoked,
-        Map<GroupTopicPartition, OptionalLong> added,
+        Map<GroupTopicPartition, Optional<OffsetAndEpoch>> added,
         Set<GroupTopicPartition> createdAfterSubscription) {}

@@ -3,7 +3,9 @@ package dev.weir.client.core;
 
 import dev.weir.record.RecordBatch;
 
+import java.util.NavigableMap;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /// A reader's position in one partition: the next offset to deliver, and the highest leader epoch,
 /// high watermark and last stable offset seen.
@@ -11,6 +13,9 @@ import java.util.OptionalLong;
 /// Invariant: these values never decrease, even across subscriptions, unless the log has lost
 /// records; see [#rewindIfDiverged]. The position never passes a record that the application has
 /// not received, because offset commits are based on it.
+///
+/// The leader epochs of earlier positions are remembered, so that a commit of such a position, or a
+/// seek back to it, can be validated like the current one (KIP-320).
 public final class FetchPosition {
 
     /// The action to take for a received batch.
@@ -30,6 +35,17 @@ public final class FetchPosition {
 
     private static final long UNKNOWN = -1;
 
+    /// Bounds [#epochs]. Positions before the oldest remembered epoch have none.
+    private static final int MAX_EPOCHS = 64;
+
+    /// The positions that a divergence has undone: above `fromOffset`, up to and including
+    /// `toOffset`.
+    private record LostRange(long fromOffset, long toOffset, int leaderEpoch) {}
+
+    /// Each value of [#lastFetchedEpoch], by the first position at which it applied.
+    private final NavigableMap<Long, Integer> epochs = new TreeMap<>();
+
+    private LostRange lastLost = new LostRange(UNKNOWN, UNKNOWN, NO_EPOCH);
     private long position;
     private long highWatermark = UNKNOWN;
     private long lastStableOffset = UNKNOWN;
@@ -78,10 +94,52 @@ public final class FetchPosition {
         return leaderEpoch;
     }
 
-    /// Returns the leader epoch of the batch that the position last advanced in, or a negative
-    /// value if it is unknown.
+    /// Returns the leader epoch of the batch that the position last advanced in, or else the
+    /// [assumed][#assumeEpoch] one. Negative if it is unknown.
     public int lastFetchedEpoch() {
         return lastFetchedEpoch;
+    }
+
+    /// Sets the epoch of the position, unless it has one or is not resolved yet.
+    ///
+    /// @param epoch the epoch that was committed with the position, or that of a leader whose log
+    ///   reaches it; may be [#NO_EPOCH]
+    public void assumeEpoch(int epoch) {
+        if (lastFetchedEpoch < 0 && position != UNKNOWN) {
+            setEpochFrom(position, epoch);
+        }
+    }
+
+    /// Takes over the epochs of the position before a seek, if that one has passed this one.
+    public void inheritEpochs(FetchPosition previous) {
+        lastLost = previous.lastLost;
+        if (position != UNKNOWN && position <= previous.position) {
+            epochs.putAll(previous.epochs.headMap(position, true));
+            lastFetchedEpoch = epochAt(position);
+        }
+    }
+
+    /// Returns what [#lastFetchedEpoch] was when the position last reached `offset`, or [#NO_EPOCH]
+    /// if the offset is beyond the position or before the remembered ones.
+    public int epochAt(long offset) {
+        var entry = offset > position ? null : epochs.floorEntry(offset);
+        return entry == null ? NO_EPOCH : entry.getValue();
+    }
+
+    /// Like [#epochAt], for an offset that may stem from before the last divergence. If a lost
+    /// record preceded that offset, the result is the lost epoch, so that a consumer that resumes
+    /// there repeats the new records instead of skipping them.
+    public int earliestEpochAt(long offset) {
+        boolean isLost = offset > lastLost.fromOffset && offset <= lastLost.toOffset;
+        return isLost ? lastLost.leaderEpoch : epochAt(offset);
+    }
+
+    private void setEpochFrom(long offset, int epoch) {
+        lastFetchedEpoch = epoch;
+        epochs.put(offset, epoch);
+        if (epochs.size() > MAX_EPOCHS) {
+            epochs.remove(epochs.firstKey());
+        }
     }
 
     /// Moves back to the start offset of a subscription if that is below the position, which means
@@ -92,6 +150,9 @@ public final class FetchPosition {
         if (lastFetchedEpoch < 0 || startOffset >= position) {
             return false;
         }
+        lastLost = new LostRange(startOffset, position, lastFetchedEpoch);
+        epochs.tailMap(startOffset, true).clear();
+        setEpochFrom(startOffset, lastFetchedEpoch);
         position = startOffset;
         highWatermark = UNKNOWN;
         lastStableOffset = UNKNOWN;
@@ -139,8 +200,10 @@ public final class FetchPosition {
     /// @param batchEpoch the leader epoch of the batch that contains the last of these offsets
     public void advanceTo(long nextOffset, int batchEpoch) {
         if (nextOffset > position) {
+            if (batchEpoch != lastFetchedEpoch) {
+                setEpochFrom(position + 1, batchEpoch);
+            }
             position = nextOffset;
-            lastFetchedEpoch = batchEpoch;
         }
     }
 }

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
@@ -243,10 +244,10 @@ public final class GroupMemberCore<C> {
             owned.clear();
             lostCause = null;
         }
-        Map<GroupTopicPartition, OptionalLong> assigned =
+        Map<GroupTopicPartition, Optional<OffsetAndEpoch>> assigned =
                 latestAssignment == null ? Map.of() : latestAssignment.partitions();
         revoking = owned.stream().filter(partition -> !assigned.containsKey(partition)).toList();
-        var added = new LinkedHashMap<GroupTopicPartition, OptionalLong>();
+        var added = new LinkedHashMap<GroupTopicPartition, Optional<OffsetAndEpoch>>();
         assigned.forEach(
                 (partition, offset) -> {
                     if (owned.add(partition)) {
@@ -279,7 +280,7 @@ public final class GroupMemberCore<C> {
     /// @param commit the handle that is returned in exactly one `CommitSucceeded` or `CommitFailed`
     ///   effect
     public List<GroupMemberEffect<C>> commit(
-            Map<GroupTopicPartition, Long> offsets, C commit, long nowNs) {
+            Map<GroupTopicPartition, OffsetAndEpoch> offsets, C commit, long nowNs) {
         var cause = lostCause == null ? rejection : lostCause;
         if (cause != null) {
             return List.of(new GroupMemberEffect.CommitFailed<>(commit, cause));

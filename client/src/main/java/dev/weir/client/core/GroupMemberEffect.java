@@ -31,7 +31,7 @@ public sealed interface GroupMemberEffect<C> {
     record Acknowledge<C>(long epoch) implements GroupMemberEffect<C> {}
 
     /// Sends an offset commit. The result is reported to [GroupMemberCore#onCommitResponse].
-    record Commit<C>(long requestId, long epoch, Map<GroupTopicPartition, Long> offsets)
+    record Commit<C>(long requestId, long epoch, Map<GroupTopicPartition, OffsetAndEpoch> offsets)
             implements GroupMemberEffect<C> {}
 
     /// Sends a request to leave the group.

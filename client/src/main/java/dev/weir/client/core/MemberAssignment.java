@@ -4,7 +4,7 @@ package dev.weir.client.core;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.Set;
 
 /// The full set of partitions that the group coordinator has assigned to a member in one epoch.
@@ -18,7 +18,7 @@ import java.util.Set;
 public record MemberAssignment(
         String memberId,
         long epoch,
-        Map<GroupTopicPartition, OptionalLong> partitions,
+        Map<GroupTopicPartition, Optional<OffsetAndEpoch>> partitions,
         Set<GroupTopicPartition> createdAfterSubscription) {
 
     /// Copies the collections, preserving the order of the partitions.

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.Set;
 
 /// Queues, merges and retries a group member's offset commits until they are acknowledged or time
@@ -18,7 +18,7 @@ import java.util.Set;
 /// overwrites a later commit, and the queued offsets are bounded by the number of partitions.
 final class OffsetCommitManager<C> {
 
-    private record PendingOffset(long offset, long deadlineNs) {}
+    private record PendingOffset(OffsetAndEpoch offset, long deadlineNs) {}
 
     private record Waiter<C>(C commit, Set<GroupTopicPartition> partitions, long deadlineNs) {}
 
@@ -31,7 +31,7 @@ final class OffsetCommitManager<C> {
     private final RetryBackoff backoff;
 
     /// The known committed offsets of the partitions that only this member can currently commit.
-    private final Map<GroupTopicPartition, Long> committed = new LinkedHashMap<>();
+    private final Map<GroupTopicPartition, OffsetAndEpoch> committed = new LinkedHashMap<>();
 
     private CommitBatch<C> queued = new CommitBatch<>();
     private @Nullable CommitBatch<C> inFlight;
@@ -45,11 +45,12 @@ final class OffsetCommitManager<C> {
         this.sendAtNs = nowNs;
     }
 
-    /// Queues offsets. An offset that equals the known committed offset is not sent again.
-    void add(Map<GroupTopicPartition, Long> offsets, C commit, long deadlineNs) {
+    /// Queues offsets. An offset that matches the known committed offset is not sent again.
+    void add(Map<GroupTopicPartition, OffsetAndEpoch> offsets, C commit, long deadlineNs) {
         offsets.forEach(
                 (partition, offset) -> {
-                    if (isPending(partition) || !offset.equals(committed.get(partition))) {
+                    var known = committed.get(partition);
+                    if (isPending(partition) || known == null || !offset.matches(known)) {
                         queued.offsets.put(partition, new PendingOffset(offset, deadlineNs));
                     }
                 });
@@ -71,7 +72,7 @@ final class OffsetCommitManager<C> {
         } else if (epoch >= 0 && nowNs - sendAtNs >= 0) {
             inFlight = queued;
             queued = new CommitBatch<>();
-            var offsets = new LinkedHashMap<GroupTopicPartition, Long>();
+            var offsets = new LinkedHashMap<GroupTopicPartition, OffsetAndEpoch>();
             inFlight.offsets.forEach(
                     (partition, pending) -> offsets.put(partition, pending.offset));
             effects.add(new GroupMemberEffect.Commit<>(++lastRequestId, epoch, offsets));
@@ -152,7 +153,7 @@ final class OffsetCommitManager<C> {
 
     /// Records the committed offsets in an assignment. They are at least as recent as the last
     /// commit response on the same stream.
-    void updateCommitted(Map<GroupTopicPartition, OptionalLong> assigned) {
+    void updateCommitted(Map<GroupTopicPartition, Optional<OffsetAndEpoch>> assigned) {
         assigned.forEach(
                 (partition, offset) -> offset.ifPresent(value -> committed.put(partition, value)));
     }
@@ -169,16 +170,15 @@ final class OffsetCommitManager<C> {
 
     /// Returns a partition's latest offset, whether queued, in flight or committed, or empty if it
     /// is unknown.
-    OptionalLong offsetOf(GroupTopicPartition partition) {
+    Optional<OffsetAndEpoch> offsetOf(GroupTopicPartition partition) {
         var pending = queued.offsets.get(partition);
         if (pending == null && inFlight != null) {
             pending = inFlight.offsets.get(partition);
         }
         if (pending != null) {
-            return OptionalLong.of(pending.offset);
+            return Optional.of(pending.offset);
         }
-        var offset = committed.get(partition);
-        return offset == null ? OptionalLong.empty() : OptionalLong.of(offset);
+        return Optional.ofNullable(committed.get(partition));
     }
 
     private void complete(

@@ -19,8 +19,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 
 /// Tests the [GroupMemberCore] state machine one behavior at a time, by supplying events and
 /// checking its effects.
@@ -62,7 +63,7 @@ class GroupMemberCoreTest {
         assertThat(member.prepareTransactionalCommit(Set.of(A))).isNull();
         var change = member.pollChange();
         assertThat(change.lost()).containsExactly(A);
-        assertThat(change.added()).containsEntry(A, OptionalLong.of(7));
+        assertThat(change.added()).containsEntry(A, Optional.of(OffsetAndEpoch.of(7)));
         assertThat(member.prepareTransactionalCommit(Set.of(A))).isNotNull();
     }
 
@@ -156,7 +157,7 @@ class GroupMemberCoreTest {
         joined(A, B);
         join(2, A);
         member.pollChange();
-        collect(member.commit(Map.of(B, 9L), "last", nowNs));
+        collect(member.commit(bare(Map.of(B, 9L)), "last", nowNs));
         collect(member.onPartitionsReleased(nowNs));
         assertThat(effectsOf(Acknowledge.class)).isEmpty();
 
@@ -180,11 +181,12 @@ class GroupMemberCoreTest {
         joined(A);
         join(2);
         member.pollChange();
-        collect(member.commit(Map.of(A, 100L), "last", nowNs));
+        collect(member.commit(bare(Map.of(A, 100L)), "last", nowNs));
         collect(member.onAssignment(streamId, assignment(3, Map.of(A, 50L)), nowNs));
         collect(member.onPartitionsReleased(nowNs));
 
-        assertThat(member.pollChange().added()).containsEntry(A, OptionalLong.of(100));
+        assertThat(member.pollChange().added())
+                .containsEntry(A, Optional.of(OffsetAndEpoch.of(100)));
     }
 
     @Test
@@ -210,7 +212,8 @@ class GroupMemberCoreTest {
         collect(member.onPartitionsReleased(nowNs));
         collect(member.onAssignment(streamId, assignment(3, Map.of(A, 200L)), nowNs));
 
-        assertThat(member.pollChange().added()).containsEntry(A, OptionalLong.of(200));
+        assertThat(member.pollChange().added())
+                .containsEntry(A, Optional.of(OffsetAndEpoch.of(200)));
     }
 
     @Test
@@ -230,7 +233,7 @@ class GroupMemberCoreTest {
         joined(A, B);
         commit(1, "first");
         commit(2, "second");
-        collect(member.commit(Map.of(B, 7L), "other", nowNs));
+        collect(member.commit(bare(Map.of(B, 7L)), "other", nowNs));
         commit(3, "third");
         assertThat(commits()).containsExactly(Map.of(A, 1L));
 
@@ -248,7 +251,7 @@ class GroupMemberCoreTest {
     @Test
     void resentCommitNeverOverwritesNewerOffset() {
         joined(A, B);
-        collect(member.commit(Map.of(A, 5L, B, 5L), "old", nowNs));
+        collect(member.commit(bare(Map.of(A, 5L, B, 5L)), "old", nowNs));
         commit(6, "new");
         breakStream();
         advanceMs(30);
@@ -279,7 +282,7 @@ class GroupMemberCoreTest {
         joined(A, B);
         commit(1, "in flight");
         commit(2, "a");
-        collect(member.commit(Map.of(B, 7L), "b", nowNs));
+        collect(member.commit(bare(Map.of(B, 7L)), "b", nowNs));
         respond(new CommitOutcome.Stored());
 
         respond(new CommitOutcome.Rejected(Set.of(B), CAUSE));
@@ -297,6 +300,17 @@ class GroupMemberCoreTest {
 
         assertThat(commits()).isEmpty();
         assertThat(effects).endsWith(new CommitSucceeded<>("again"));
+    }
+
+    @Test
+    void commitsTheSameOffsetAgainInAnotherLeaderEpoch() {
+        joined(A);
+        collect(member.commit(Map.of(A, new OffsetAndEpoch(5, 0)), "lost", nowNs));
+        respond(new CommitOutcome.Stored());
+
+        collect(member.commit(Map.of(A, new OffsetAndEpoch(5, 1)), "new", nowNs));
+
+        assertThat(sentCommits.getLast().offsets()).containsEntry(A, new OffsetAndEpoch(5, 1));
     }
 
     @Test
@@ -399,12 +413,11 @@ class GroupMemberCoreTest {
     }
 
     private static MemberAssignment assignment(long epoch, Map<GroupTopicPartition, Long> offsets) {
-        var partitions = new LinkedHashMap<GroupTopicPartition, OptionalLong>();
+        var partitions = new LinkedHashMap<GroupTopicPartition, Optional<OffsetAndEpoch>>();
         offsets.forEach(
                 (partition, offset) ->
                         partitions.put(
-                                partition,
-                                offset == null ? OptionalLong.empty() : OptionalLong.of(offset)));
+                                partition, Optional.ofNullable(offset).map(OffsetAndEpoch::of)));
         return new MemberAssignment("m", epoch, partitions, Set.of());
     }
 
@@ -413,7 +426,7 @@ class GroupMemberCoreTest {
     }
 
     private void commit(long offset, String name) {
-        collect(member.commit(Map.of(A, offset), name, nowNs));
+        collect(member.commit(bare(Map.of(A, offset)), name, nowNs));
     }
 
     private void respond(CommitOutcome outcome) {
@@ -447,7 +460,21 @@ class GroupMemberCoreTest {
     }
 
     private List<Map<GroupTopicPartition, Long>> commits() {
-        return sentCommits.stream().map(Commit::offsets).toList();
+        return sentCommits.stream()
+                .map(commit -> mapValues(commit.offsets(), OffsetAndEpoch::offset))
+                .toList();
+    }
+
+    private static Map<GroupTopicPartition, OffsetAndEpoch> bare(
+            Map<GroupTopicPartition, Long> offsets) {
+        return mapValues(offsets, OffsetAndEpoch::of);
+    }
+
+    private static <V, W> Map<GroupTopicPartition, W> mapValues(
+            Map<GroupTopicPartition, V> map, Function<V, W> mapper) {
+        var mapped = new LinkedHashMap<GroupTopicPartition, W>();
+        map.forEach((partition, value) -> mapped.put(partition, mapper.apply(value)));
+        return mapped;
     }
 
     private List<GroupMemberEffect<String>> opened() {

@@ -7,8 +7,7 @@ import java.util.OptionalInt;
 ///
 /// @param offset the offset of the next record to read. Kafka clients may commit a negative value,
 ///   which is stored and returned to them, but counts as no commit everywhere else
-/// @param leaderEpoch the leader epoch of the last consumed record, if a Kafka client sent it. For
-///   a gRPC consumer, the partition's leader epoch at the time of the commit
+/// @param leaderEpoch the leader epoch of the last consumed record, if the client sent it
 /// @param metadata free-form text supplied by the client
 /// @param committedAtMs the commit time, in milliseconds since the Unix epoch
 public record CommittedOffset(

@@ -64,7 +64,7 @@ public sealed interface GroupEffect extends CoordinatorShard.Effect {
     ///
     /// @param topic the topic name
     /// @param committedOffset the offset to resume at; empty if the group has not committed one
-    /// @param committedEpoch the leader epoch of that commit, if known; not sent to other nodes
+    /// @param committedEpoch the leader epoch of that commit, if known
     /// @param isCreatedAfterSubscription whether the partition was created after the group first
     ///   subscribed to its topic; if so, and nothing is committed, it is read from its first record
     record AssignedPartition(

@@ -177,19 +177,30 @@ public final class GroupMembershipMessages {
         var offsets = new ArrayList<OffsetToSet>(requested.size());
         for (var each : requested) {
             var key = new RequestedPartition(TopicRefs.key(each.getTopic()), each.getPartition());
+            var epoch = leaderEpoch(each.hasLeaderEpoch(), each.getLeaderEpoch());
             offsets.add(
                     new OffsetToSet(
-                            key, new CommittedOffset(each.getOffset(), each.getMetadata(), nowMs)));
+                            key,
+                            new CommittedOffset(
+                                    each.getOffset(), epoch, each.getMetadata(), nowMs)));
         }
         return offsets;
     }
 
+    /// Converts an optional field. As in Kafka, a negative epoch is unknown.
+    static OptionalInt leaderEpoch(boolean isSet, int epoch) {
+        return isSet && epoch >= 0 ? OptionalInt.of(epoch) : OptionalInt.empty();
+    }
+
     static GroupOffset.Builder offset(TopicRef topic, int partition, CommittedOffset committed) {
-        return GroupOffset.newBuilder()
-                .setTopic(topic)
-                .setPartition(partition)
-                .setOffset(committed.offset())
-                .setMetadata(committed.metadata());
+        var message =
+                GroupOffset.newBuilder()
+                        .setTopic(topic)
+                        .setPartition(partition)
+                        .setOffset(committed.offset())
+                        .setMetadata(committed.metadata());
+        committed.leaderEpoch().ifPresent(message::setLeaderEpoch);
+        return message;
     }
 
     public static JoinResponse response(GroupEffect.Assigned assigned) {
@@ -207,6 +218,7 @@ public final class GroupMembershipMessages {
                             .setCreatedAfterSubscription(
                                     assignedPartition.isCreatedAfterSubscription());
             assignedPartition.committedOffset().ifPresent(partition::setCommittedOffset);
+            assignedPartition.committedEpoch().ifPresent(partition::setCommittedLeaderEpoch);
             assignment.addPartitions(partition);
         }
         return JoinResponse.newBuilder().setAssignment(assignment).build();
@@ -245,7 +257,7 @@ public final class GroupMembershipMessages {
                 message.hasCommittedOffset()
                         ? OptionalLong.of(message.getCommittedOffset())
                         : OptionalLong.empty(),
-                OptionalInt.empty(),
+                leaderEpoch(message.hasCommittedLeaderEpoch(), message.getCommittedLeaderEpoch()),
                 message.getCreatedAfterSubscription());
     }
 }

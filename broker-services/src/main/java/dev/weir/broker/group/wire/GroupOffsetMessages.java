@@ -49,12 +49,14 @@ public final class GroupOffsetMessages {
     public static FetchOffsetsResponse toResponse(List<FetchedOffset> offsets) {
         var response = FetchOffsetsResponse.newBuilder();
         for (var each : offsets) {
-            response.addOffsetsBuilder()
-                    .setTopic(each.topic())
-                    .setTopicId(TopicRefs.bytes(each.partition().topicId()))
-                    .setPartition(each.partition().partition())
-                    .setOffset(each.offset())
-                    .setMetadata(each.metadata());
+            var offset =
+                    response.addOffsetsBuilder()
+                            .setTopic(each.topic())
+                            .setTopicId(TopicRefs.bytes(each.partition().topicId()))
+                            .setPartition(each.partition().partition())
+                            .setOffset(each.offset())
+                            .setMetadata(each.metadata());
+            each.leaderEpoch().ifPresent(offset::setLeaderEpoch);
         }
         return response.build();
     }
@@ -69,6 +71,8 @@ public final class GroupOffsetMessages {
                                                 TopicRefs.id(each.getTopicId()),
                                                 each.getPartition()),
                                         each.getOffset(),
+                                        GroupMembershipMessages.leaderEpoch(
+                                                each.hasLeaderEpoch(), each.getLeaderEpoch()),
                                         each.getMetadata()))
                 .toList();
     }
