@@ -21,6 +21,7 @@ final class ReplicaMetadataPublisher implements AutoCloseable {
 
     private final MetadataSource metadata;
     private final LongFunction<ReplicaAssignmentApplier> assignerFactory;
+    private final HaltCallback halt;
     private final LatestImageDispatcher feed;
     private final ImageSubscription subscription;
     private volatile @Nullable ReplicaAssignmentApplier assigner;
@@ -34,6 +35,7 @@ final class ReplicaMetadataPublisher implements AutoCloseable {
             HaltCallback halt) {
         this.metadata = metadata;
         this.assignerFactory = assignerFactory;
+        this.halt = halt;
         this.feed =
                 new LatestImageDispatcher(
                         image -> {
@@ -54,11 +56,16 @@ final class ReplicaMetadataPublisher implements AutoCloseable {
     void start(long fromOffset, DirectoryOriginCheck origins, Consumer<String> onRefused) {
         var _ =
                 metadata.imageAtLeast(fromOffset)
-                        .thenApply(origins::refusal)
                         .thenAccept(
-                                refusal ->
-                                        refusal.ifPresentOrElse(
-                                                onRefused, () -> beginApplying(fromOffset)));
+                                image -> {
+                                    try {
+                                        origins.refusal(image)
+                                                .ifPresentOrElse(
+                                                        onRefused, () -> beginApplying(fromOffset));
+                                    } catch (RuntimeException e) {
+                                        halt.halt("cannot start the replicas: " + e, e);
+                                    }
+                                });
     }
 
     private void beginApplying(long fromOffset) {
