@@ -23,7 +23,9 @@ import dev.weir.client.WeirClient;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -33,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -148,22 +151,38 @@ class UncleanElectionTest {
         try (var admin = Admin.create(config);
                 var client = WeirClient.connect(cluster.bootstrap())) {
             for (var each : resumesAt.entrySet()) {
+                // Kafka clients get the stored offset, because some commit a constant epoch.
+                long stored = each.getKey().equals("behind") ? 1 : 5;
                 var offsets = admin.listConsumerGroupOffsets(each.getKey());
                 assertThat(offsets.partitionsToOffsetAndMetadata().get())
                         .extractingByKey(partition)
                         .extracting(OffsetAndMetadata::offset)
                         .as(each.getKey())
+                        .isEqualTo(stored);
+                assertThat(firstOffsetOfKafkaConsumer(config, each.getKey(), partition))
                         .isEqualTo(each.getValue());
                 assertThat(client.admin().listGroupOffsets(each.getKey(), Set.of()).values())
                         .containsExactly(each.getValue());
                 var described = client.admin().describeGroup(each.getKey()).partitions().getFirst();
-                assertThat(described.committedOffset()).hasValue(each.getValue());
+                assertThat(described.committedOffset()).hasValue(stored);
             }
             consume("ahead", 1);
             assertThat(client.admin().listGroupOffsets("ahead", Set.of()).values())
                     .containsExactly(4L);
         }
         assertThat(explain()).contains("reset the consumer groups");
+    }
+
+    private static long firstOffsetOfKafkaConsumer(
+            Map<String, Object> bootstrap, String group, TopicPartition partition) {
+        var config = new HashMap<>(bootstrap);
+        config.put("group.id", group);
+        config.put("enable.auto.commit", false);
+        var deserializer = new ByteArrayDeserializer();
+        try (var consumer = new KafkaConsumer<>(config, deserializer, deserializer)) {
+            consumer.assign(Set.of(partition));
+            return consumer.poll(Duration.ofMinutes(1)).iterator().next().offset();
+        }
     }
 
     @Test

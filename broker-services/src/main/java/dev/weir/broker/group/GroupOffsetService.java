@@ -52,8 +52,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// Reads, commits and deletes the offsets of consumer groups, for all protocols. As in Kafka,
-/// reading an offset requires DESCRIBE on its topic, and changing one requires READ. Offsets are
-/// returned as the [CommittedOffsetValidator] corrects them.
+/// reading an offset requires DESCRIBE on its topic, and changing one requires READ. gRPC callers
+/// get the offsets as the [CommittedOffsetValidator] corrects them.
 ///
 /// [#alter], [#fetchStable] and [#commitInTransaction] can be used on any node. For the other
 /// requests, and for threading and errors, see [GroupService].
@@ -128,6 +128,9 @@ public final class GroupOffsetService {
     /// Returns a group's committed offsets. A group that does not exist has none. Waits briefly if
     /// the coordinator is loading, because librdkafka passes `NOT_COORDINATOR` to the application.
     ///
+    /// As in Kafka, the offsets are not validated. Some Kafka clients, such as Sarama, commit a
+    /// constant leader epoch, and would move back to its end after every rebalance.
+    ///
     /// @param topics the partitions that will be selected; null for all
     /// @param requiresStable whether to wait briefly for the transactions that have an offset for a
     ///   requested partition, and to report the partitions that still have one (KIP-447)
@@ -143,21 +146,14 @@ public final class GroupOffsetService {
                                 : new GroupEvent.OffsetFetch(id);
         return router.authorize(caller, Operation.DESCRIBE, group)
                 .thenCompose(_ -> router.submitUncharged(group, caller, event))
-                .thenCompose(
+                .thenApply(
                         effect -> {
                             var response = (GroupEffect.OffsetFetchResponse) effect;
                             var unstable =
                                     requiresStable
                                             ? response.pending()
                                             : Collections.<TopicIdPartition>emptySortedSet();
-                            return validator
-                                    .validate(group, response.offsets())
-                                    .<GroupOffsets>thenApply(
-                                            offsets ->
-                                                    part ->
-                                                            select(
-                                                                    offsets, unstable, part,
-                                                                    caller));
+                            return part -> select(response.offsets(), unstable, part, caller);
                         });
     }
 
