@@ -126,8 +126,10 @@ public final class SegmentRecoveryPolicy {
         TRUNCATE_BAD_CRC(Action.TRUNCATE),
         /// An unflushed batch has a base offset below the end of the previous batch.
         TRUNCATE_OFFSET_DECREASED(Action.TRUNCATE),
-        /// Unflushed batches do not match the sidecar's chained checksum.
-        TRUNCATE_CHECKSUM_MISMATCH(Action.TRUNCATE);
+        /// Valid batches above the recovery point do not match the sidecar's chained checksum. A
+        /// crash cannot cause that, and any batch since the previous index entry may be the wrong
+        /// one.
+        CHECKSUM_MISMATCH(Action.FAIL);
 
         private final Action action;
 
@@ -166,11 +168,12 @@ public final class SegmentRecoveryPolicy {
                 case EPOCH_UNCERTAIN -> !gap && uncertain && !facts.durable();
                 case NOTHING_VALID ->
                         !gap && !intact && !uncertain && !facts.durable() && facts.empty();
-                case TRUNCATE_LOST_TAIL -> truncates(facts, ContentState.ENDS_EARLY);
-                case TRUNCATE_TORN_TAIL -> truncates(facts, ContentState.TORN);
-                case TRUNCATE_BAD_CRC -> truncates(facts, ContentState.BAD_CRC);
-                case TRUNCATE_OFFSET_DECREASED -> truncates(facts, ContentState.OFFSET_DECREASED);
-                case TRUNCATE_CHECKSUM_MISMATCH -> truncates(facts, ContentState.NOT_AS_WRITTEN);
+                case TRUNCATE_LOST_TAIL -> followsValidBatches(facts, ContentState.ENDS_EARLY);
+                case TRUNCATE_TORN_TAIL -> followsValidBatches(facts, ContentState.TORN);
+                case TRUNCATE_BAD_CRC -> followsValidBatches(facts, ContentState.BAD_CRC);
+                case TRUNCATE_OFFSET_DECREASED ->
+                        followsValidBatches(facts, ContentState.OFFSET_DECREASED);
+                case CHECKSUM_MISMATCH -> followsValidBatches(facts, ContentState.NOT_AS_WRITTEN);
             };
         }
 
@@ -178,7 +181,7 @@ public final class SegmentRecoveryPolicy {
             return !facts.empty() && facts.sidecar() == sidecar;
         }
 
-        private static boolean truncates(ScanFacts facts, ContentState content) {
+        private static boolean followsValidBatches(ScanFacts facts, ContentState content) {
             return facts.gap() == Gap.NONE
                     && facts.content() == content
                     && !facts.durable()

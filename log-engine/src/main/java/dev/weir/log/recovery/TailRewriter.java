@@ -110,7 +110,7 @@ final class TailRewriter {
         var offset = from.offset();
         var position = from.position();
         while (position < scan.end().position()) {
-            var batch = readBatch(window, position);
+            var batch = readBatchOrCorruptHeader(window, position);
             if (batch.nextOffset() > point) {
                 break;
             }
@@ -157,6 +157,22 @@ final class TailRewriter {
         var base = index.view().get(0).offset();
         return SegmentSidecar.replace(
                 disk, files.sidecar(base), files.identity(base), index.view().stored(), end);
+    }
+
+    /// Returns only the header of a corrupt batch that ends at the recovery point or at the next
+    /// batch. Such a batch is not copied, and stays in the log as in any other recovery.
+    private RecordBatch readBatchOrCorruptHeader(BufferedBatchReader window, int position) {
+        if (window.batchAt(position) instanceof BatchValidationResult.Malformed(var field, _)
+                && field.equals("crc")) {
+            var header = window.corruptBatchHeaderAt(position);
+            if (window.headerAt(position + header.sizeBytes())
+                            instanceof BatchValidationResult.Valid(var next)
+                    && (header.nextOffset() == request.recoveryPoint()
+                            || header.nextOffset() == next.baseOffset())) {
+                return header;
+            }
+        }
+        return readBatch(window, position);
     }
 
     private RecordBatch readBatch(BufferedBatchReader window, int position) {

@@ -20,6 +20,8 @@ import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -159,13 +161,24 @@ class RecoveryModeTest {
         assertThat(ranges(log.recover(3, KEEP_VALID_PREFIX))).containsExactly("0-9");
     }
 
+    @ParameterizedTest
+    @CsvSource({"2, 3", "2, 4", "3, 4"})
+    void copyOfTheTailKeepsCorruptBatchBelowTheRecoveryPoint(int corrupt, int recoveryPoint) {
+        log.writeActive(0, batches(0, 1, 2, 3, 4));
+        log.corruptValue(corrupt);
+
+        assertThat(ranges(log.recover(recoveryPoint, KEEP_VALID_PREFIX)))
+                .containsExactly("0-" + recoveryPoint, recoveryPoint + "-5");
+        assertThat(log.recover(5, KEEP_ALL).logEndOffset()).isEqualTo(5);
+    }
+
     @Test
-    void copyOfTheTailRejectsCorruptBatchNextToItAndLeaksNoFile() {
-        log.writeActive(0, batches(0, 1, 2, 3));
-        log.corruptValue(2);
+    void copyOfTheTailRejectsBatchOfUnknownExtentAndLeaksNoFile() {
+        log.writeActive(0, batches(0, 1, 2, 3, 4));
+        log.overwrite(log.files.log(0), 3L * BATCH_BYTES, ByteBuffer.allocate(BATCH_BYTES));
         int openFiles = log.disk.openFiles();
 
-        assertRejected(3, KEEP_VALID_PREFIX, "the valid batch that the recovery scan found");
+        assertRejected(4, KEEP_VALID_PREFIX, "the valid batch that the recovery scan found");
 
         assertThat(log.disk.openFiles()).isEqualTo(openFiles);
     }

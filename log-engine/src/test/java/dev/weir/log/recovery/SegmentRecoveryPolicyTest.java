@@ -95,7 +95,7 @@ class SegmentRecoveryPolicyTest {
         "NONE, OPEN, EPOCH_UNCERTAIN, false, false, EPOCH_UNCERTAIN, FAIL",
         "NONE, OPEN, EPOCH_UNCERTAIN, false, true, EPOCH_UNCERTAIN, FAIL",
         "NONE, OPEN, EPOCH_UNCERTAIN, true, false, DURABLE_BYTES_CORRUPT, FAIL",
-        "NONE, OPEN, NOT_AS_WRITTEN, false, false, TRUNCATE_CHECKSUM_MISMATCH, TRUNCATE",
+        "NONE, OPEN, NOT_AS_WRITTEN, false, false, CHECKSUM_MISMATCH, FAIL",
     })
     void selectsExpectedRuleAndAction(
             Gap gap,

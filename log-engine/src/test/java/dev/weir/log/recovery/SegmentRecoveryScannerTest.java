@@ -126,16 +126,15 @@ class SegmentRecoveryScannerTest {
     }
 
     @Test
-    void truncatesUnflushedBatchesThatContradictAConfirmedSidecar() {
+    void rejectsUnflushedBatchesThatContradictAConfirmedSidecar() {
         log.writeActive(0, batches(0, 1, 2, 3, 4, 5));
         var other = LogFixture.copy(LogFixture.batch("others", 1));
         RecordBatch.stamp(other, 0, 3, 1);
         log.overwrite(log.files.log(0), 3L * BATCH_BYTES, other);
 
-        var result = recover(0);
-
-        assertThat(rules(result)).containsExactly("TRUNCATE_CHECKSUM_MISMATCH");
-        assertThat(result.logEndOffset()).isBetween(2L, 4L);
+        assertThatThrownBy(() -> recover(0))
+                .isInstanceOf(LogException.CorruptLogException.class)
+                .hasMessageContaining("CHECKSUM_MISMATCH");
     }
 
     // ---- compaction has removed the batch that ended at the recovery point
