@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.journal.Journal;
@@ -21,6 +22,7 @@ final class LogFlush implements FlushTicket {
     private final Scope scope;
     private final PartitionFiles files;
     private final LogMetadataFileWriter stateFiles;
+    private final CompactionCheckpoint compactionFile;
     private final boolean isCoveredByVolume;
     private boolean completed;
     private @Nullable LogException error;
@@ -37,11 +39,13 @@ final class LogFlush implements FlushTicket {
             Scope scope,
             PartitionFiles files,
             LogMetadataFileWriter stateFiles,
+            CompactionCheckpoint compactionFile,
             boolean isCoveredByVolume) {
         this.scope = scope;
         this.isCoveredByVolume = isCoveredByVolume;
         this.files = files;
         this.stateFiles = stateFiles;
+        this.compactionFile = compactionFile;
     }
 
     /// The state to flush, captured by the log's writer.
@@ -70,7 +74,7 @@ final class LogFlush implements FlushTicket {
     /// On its own, a first flush syncs several files and two directories for only a few bytes.
     @Override
     public boolean canGroupFlush() {
-        return isCoveredByVolume && isFirst();
+        return isCoveredByVolume && isFirst() && !compactionFile.hasUnstoredPurgeOffset();
     }
 
     Scope scope() {
@@ -122,6 +126,7 @@ final class LogFlush implements FlushTicket {
     @Override
     public void run() {
         try {
+            compactionFile.storePurgeOffset();
             if (scope.parts().stream().anyMatch(part -> part.sealed() && part.entryDirty())) {
                 // Recovery takes a sealed sidecar as proof that its segment was durable.
                 files.syncEntries(false);

@@ -578,6 +578,20 @@ public final class PartitionLog implements AutoCloseable {
         return log.compactionFile().purgeOffset();
     }
 
+    /// Treats every gap in the offsets that this log did not create itself as a removed tombstone.
+    /// Call it after opening a log that may have been, or may yet be, copied from or by a version
+    /// without purge offsets. It raises [#purgeOffset] above the gaps that the log has, and above
+    /// those that it replicates until it is closed; the next flush makes the latter durable. Blocks
+    /// on disk I/O.
+    ///
+    /// Compaction removes only committed records, so the offset rises to none that an in-sync
+    /// replica has not reached.
+    ///
+    /// @param highWatermark the last one known on this node
+    public void inferPurgeOffset(long highWatermark) {
+        log.inferPurgeOffset(highWatermark);
+    }
+
     /// Returns whether a truncation or reset ran out of disk space or file descriptors and must be
     /// retried. Until then, the log's start and end offsets are not reliable.
     public boolean isTruncationIncomplete() {

@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogWritabilityState.PendingOperation;
 import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.compaction.CompactionTask;
+import dev.weir.log.compaction.OffsetGaps;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.producer.ProducerOwner;
@@ -107,6 +108,9 @@ final class SegmentedLog {
 
     /// The number of segments that this log has added to the directory's [SegmentCountLimit].
     private int countedSegments;
+
+    /// Whether the gaps in replicated batches raise the purge offset.
+    private boolean isPurgeOffsetInferred;
 
     SegmentedLog(
             LogDirectory directory,
@@ -236,6 +240,19 @@ final class SegmentedLog {
         return compactionFile;
     }
 
+    /// See [PartitionLog#inferPurgeOffset].
+    void inferPurgeOffset(long highWatermark) {
+        isPurgeOffsetInferred = true;
+        if (config.compaction().isEnabled()) {
+            long knownEnd = Math.max(start.offset(), compactionFile.state().cleanedEndOffset());
+            long end = OffsetGaps.endOfGaps(segments.all(), knownEnd, highWatermark);
+            if (end > knownEnd) {
+                compactionFile.raisePurgeOffset(end);
+                compactionFile.storePurgeOffset();
+            }
+        }
+    }
+
     void updateConfig(LogConfig newConfig) {
         config = newConfig;
         segments.last()
@@ -275,6 +292,7 @@ final class SegmentedLog {
         var epoch = epochs.latestEpoch().orElse(0);
         var bytes = 0;
         var isLastGapAmbiguous = false;
+        long endOfGaps = 0;
         for (var buffer : buffers) {
             for (var batch : RecordBatches.in(buffer)) {
                 if (batch.baseOffset() < nextOffset || batch.leaderEpoch() < epoch) {
@@ -289,6 +307,7 @@ final class SegmentedLog {
                 requireSize(batch, batch.sizeBytes());
                 isLastGapAmbiguous =
                         SegmentRecoveryPolicy.isAmbiguousGap(nextOffset, batch.baseOffset());
+                endOfGaps = Math.max(endOfGaps, OffsetGaps.endOfGaps(nextOffset, batch));
                 nextOffset = batch.nextOffset();
                 epoch = batch.leaderEpoch();
             }
@@ -299,6 +318,9 @@ final class SegmentedLog {
         }
         var origin = new ProducerStateAccounting.Origin(List.of(), committedEndOffset);
         var result = write(buffers.toArray(ByteBuffer[]::new), origin, bytes, nextOffset, nowMs);
+        if (isPurgeOffsetInferred) {
+            compactionFile.raisePurgeOffset(endOfGaps);
+        }
         // The recorded end confirms the gap. A log that is still behind the high watermark is not
         // in sync, so it may lose the batch.
         if (isLastGapAmbiguous && nextOffset >= committedEndOffset) {
@@ -427,7 +449,8 @@ final class SegmentedLog {
         return segments.last().filter(LogSegment::canJournalFlush).isPresent()
                 && pendingSnapshots.isEmpty()
                 && epochs.equals(flushedEpochs)
-                && !stateFiles.hasUnstoredAbortedChunks();
+                && !stateFiles.hasUnstoredAbortedChunks()
+                && !compactionFile.hasUnstoredPurgeOffset();
     }
 
     /// Captures what a flush has to write. Performs no I/O.
@@ -451,7 +474,7 @@ final class SegmentedLog {
                         epochs,
                         pendingSnapshots,
                         canJournalFlush());
-        var flush = new LogFlush(scope, files, stateFiles, isCoveredByVolume);
+        var flush = new LogFlush(scope, files, stateFiles, compactionFile, isCoveredByVolume);
         flushInFlight = flush;
         return Optional.of(flush);
     }

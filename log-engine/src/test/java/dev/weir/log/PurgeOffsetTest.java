@@ -4,15 +4,22 @@ package dev.weir.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.checkpoint.CheckpointFile;
+import dev.weir.log.compaction.OffsetGaps;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
+import dev.weir.log.recovery.LogRecovery;
+import dev.weir.log.recovery.RecoveryFixture;
+import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchFilter;
 
 import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.stream.LongStream;
 
 /// Tests that a log durably knows the offset below which it may have removed tombstones.
 class PurgeOffsetTest {
@@ -78,5 +85,68 @@ class PurgeOffsetTest {
                 .write(onePassAndNoSwap.array());
 
         assertThat(afterPowerLoss().purgeOffset()).isEqualTo(40);
+    }
+
+    private void replicate(long... offsets) {
+        RecoveryFixture.batches(offsets).forEach(batch -> keyed.log.appendReplicated(batch, 0));
+        keyed.flush();
+    }
+
+    @Test
+    void copyFromAnEarlierVersionCountsGapsAsRemovedTombstones() {
+        keyed.log.inferPurgeOffset(0);
+        replicate(0, 1);
+        assertThat(keyed.log.purgeOffset()).isZero();
+
+        keyed.log.appendReplicated(RecoveryFixture.batch(9, 1), 20, 0);
+        assertThat(keyed.log.canJournalFlush()).isFalse();
+        replicate(10);
+        assertThat(afterPowerLoss().purgeOffset()).isEqualTo(9);
+
+        var batch = LogFixture.copy(LogFixture.batch("value", 3));
+        RecordBatch.stamp(batch, 0, 11, 1);
+        var withGap = RecordBatchFilter.filter(RecordBatch.at(batch, 0), (at, _, _) -> at != 12);
+        keyed.log.appendReplicated(withGap, 0);
+        replicate(14);
+        assertThat(afterPowerLoss().purgeOffset()).isEqualTo(14);
+
+        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 7);
+        assertThat(keyed.log.purgeOffset()).isEqualTo(7);
+    }
+
+    @Test
+    void copyThatAnEarlierVersionMadeCountsGapsAsRemovedTombstones() {
+        replicate(0, 9);
+        replicate(LongStream.range(10, 100).toArray());
+        assertThat(keyed.log.purgeOffset()).isZero();
+
+        keyed.log.inferPurgeOffset(100);
+
+        assertThat(afterPowerLoss().purgeOffset()).isEqualTo(9);
+    }
+
+    @Test
+    void gapsThatTheLogsOwnCompactionLeftDoNotRaiseThePurgeOffset() {
+        fill();
+        assertThat(keyed.compact(10_000)).isPositive();
+
+        keyed.log.inferPurgeOffset(100);
+
+        assertThat(keyed.log.purgeOffset()).isZero();
+    }
+
+    @Test
+    void committedBatchesThatAreNotReadCountAsAGap() {
+        var log = new RecoveryFixture();
+        log.writeSealed(0, RecoveryFixture.batches(0, 1, 2, 3));
+        log.writeSealed(4, RecoveryFixture.batches(4, 5, 6, 7));
+        var request = new LogRecovery.Request(8, RecoveryMode.KEEP_ALL, 1);
+        var segments = LogRecovery.recover(log.files, request).segments();
+        int bytes = RecoveryFixture.BATCH_BYTES;
+
+        assertThat(OffsetGaps.endOfGaps(segments, 0, 8, 8 * bytes)).isZero();
+        assertThat(OffsetGaps.endOfGaps(segments, 0, 8, 4 * bytes)).isEqualTo(4);
+        assertThat(OffsetGaps.endOfGaps(segments, 0, 8, 2 * bytes)).isEqualTo(6);
+        assertThat(OffsetGaps.endOfGaps(segments, 0, 3, 2 * bytes)).isEqualTo(3);
     }
 }

@@ -27,8 +27,8 @@ import java.util.concurrent.locks.ReentrantLock;
 /// A truncation of the log ends a pending swap: it is rolled back if step 3 has not begun, and
 /// completed if step 3 is done.
 ///
-/// Thread-safe. [#purgeOffset], [#isPlanned], [#markSwapStarted] and [#markSwapApplied] are called
-/// by the log's writer and never block.
+/// Thread-safe. [#purgeOffset], [#raisePurgeOffset], [#hasUnstoredPurgeOffset], [#isPlanned],
+/// [#markSwapStarted] and [#markSwapApplied] are called by the log's writer and never block.
 public final class CompactionCheckpoint {
 
     private static final String NAME = "compaction";
@@ -38,6 +38,11 @@ public final class CompactionCheckpoint {
     private final CheckpointFile file;
     private final ReentrantLock lock = new ReentrantLock();
     private volatile CompactionState state;
+
+    /// A lower bound for the purge offset, which [#state] may not have yet. Only the log's writer
+    /// assigns it.
+    private volatile long raisedPurgeOffset;
+
     private long generation;
     private volatile @Nullable Swap planned;
     private volatile boolean isStarted;
@@ -116,15 +121,39 @@ public final class CompactionCheckpoint {
         }
     }
 
-    /// Returns the persisted purge offset.
+    /// Returns the purge offset.
     public long purgeOffset() {
-        return state.purgeOffset();
+        return Math.max(state.purgeOffset(), raisedPurgeOffset);
+    }
+
+    /// Raises the purge offset to at least `offset`. Not durable until [#storePurgeOffset].
+    public void raisePurgeOffset(long offset) {
+        raisedPurgeOffset = Math.max(purgeOffset(), offset);
+    }
+
+    /// Returns whether [#storePurgeOffset] has anything to write.
+    public boolean hasUnstoredPurgeOffset() {
+        return raisedPurgeOffset > state.purgeOffset();
+    }
+
+    /// Makes a raised purge offset durable. Blocks only if there is one.
+    public void storePurgeOffset() {
+        if (!hasUnstoredPurgeOffset()) {
+            return;
+        }
+        lock.lock();
+        try {
+            write(state.withPurgeOffset(purgeOffset()));
+        } finally {
+            lock.unlock();
+        }
     }
 
     /// Replaces the purge offset of a log that has no segments yet. Durable on return.
     public void resetPurgeOffset(long offset) {
         lock.lock();
         try {
+            raisedPurgeOffset = 0;
             if (offset != state.purgeOffset()) {
                 write(state.withPurgeOffset(offset));
             }

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.compaction;
+
+import dev.weir.log.segment.BufferedBatchReader;
+import dev.weir.log.segment.LogSegment;
+import dev.weir.record.BatchValidationResult;
+import dev.weir.record.RecordBatch;
+
+import java.util.List;
+
+/// Finds the offsets at which a log has no record. A removed tombstone leaves such a gap, so the
+/// end of the last one is an upper bound for a purge offset that is not known.
+///
+/// Stateless.
+public final class OffsetGaps {
+
+    /// Limits the time that a search adds to opening a log.
+    private static final int MAX_SCANNED_BYTES = 32 << 20;
+
+    private OffsetGaps() {}
+
+    /// Returns an offset above all gaps in a batch and directly before it, or 0 if there are none.
+    ///
+    /// @param previousEndOffset the end offset of the previous batch
+    public static long endOfGaps(long previousEndOffset, RecordBatch batch) {
+        if (batch.recordCount() <= batch.lastOffsetDelta()) {
+            return batch.nextOffset();
+        }
+        return batch.baseOffset() > previousEndOffset ? batch.baseOffset() : 0;
+    }
+
+    /// Returns an offset above all gaps of a log that is at least `fromOffset`. Reads about 32 MiB
+    /// of the newest batches at most. Committed batches that it does not or cannot read count as a
+    /// gap. Blocks on disk I/O.
+    public static long endOfGaps(List<LogSegment> segments, long fromOffset, long highWatermark) {
+        return endOfGaps(segments, fromOffset, highWatermark, MAX_SCANNED_BYTES);
+    }
+
+    /// Like [#endOfGaps(List, long, long)], with a given limit in bytes.
+    public static long endOfGaps(
+            List<LogSegment> segments, long fromOffset, long highWatermark, int maxBytes) {
+        long end = fromOffset;
+        long remainingBytes = maxBytes;
+        for (var segment : segments.reversed()) {
+            if (segment.endOffset() <= end) {
+                break;
+            }
+            if (remainingBytes <= 0) {
+                return Math.max(end, Math.min(segment.endOffset(), highWatermark));
+            }
+            long fromPosition = segment.sizeBytes() - remainingBytes;
+            end = Math.max(end, endOfGaps(segment, fromPosition, highWatermark));
+            remainingBytes -= segment.sizeBytes();
+        }
+        return end;
+    }
+
+    private static long endOfGaps(LogSegment segment, long fromPosition, long highWatermark) {
+        var index = segment.index().view();
+        var start = index.get(0);
+        for (int i = 1; i < index.count() && index.get(i).position() <= fromPosition; i++) {
+            start = index.get(i);
+        }
+        long end = start.position() > 0 ? Math.min(start.offset(), highWatermark) : 0;
+        long nextOffset = start.position() > 0 ? start.offset() : segment.baseOffset();
+        var reader = BufferedBatchReader.onHeap(segment.file(), segment.sizeBytes());
+        int position = start.position();
+        while (position < segment.sizeBytes()
+                && reader.headerAt(position) instanceof BatchValidationResult.Valid(var batch)) {
+            end = Math.max(end, endOfGaps(nextOffset, batch));
+            nextOffset = batch.nextOffset();
+            position += batch.sizeBytes();
+        }
+        // A corrupt header can have any offset.
+        boolean isComplete = nextOffset == segment.endOffset() && end <= segment.endOffset();
+        return isComplete ? end : Math.min(segment.endOffset(), highWatermark);
+    }
+}
