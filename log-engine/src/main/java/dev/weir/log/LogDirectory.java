@@ -13,6 +13,7 @@ import dev.weir.log.disk.PermissionDiagnostics;
 import dev.weir.log.disk.PooledDisk;
 import dev.weir.log.journal.Journal;
 import dev.weir.log.journal.JournalReplay;
+import dev.weir.log.journal.LostJournalMarker;
 import dev.weir.log.journal.SegmentRestorer;
 import dev.weir.log.journal.TornJournalMarker;
 import dev.weir.log.quarantine.QuarantineEntry;
@@ -39,6 +40,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -171,6 +173,19 @@ public final class LogDirectory implements AutoCloseable {
             LogDirectoryConfig config,
             Executor background,
             LongSupplier nonces) {
+        return open(disk, path, config, background, nonces, 0);
+    }
+
+    /// Like [#open(Disk, Path, LogDirectoryConfig, Executor, LongSupplier)], at a given time.
+    ///
+    /// @param nowMs the wall-clock time, for the records that the replay quarantines
+    public static LogDirectory open(
+            Disk disk,
+            Path path,
+            LogDirectoryConfig config,
+            Executor background,
+            LongSupplier nonces,
+            long nowMs) {
         // Write a failure marker only from the replay on. An earlier failure cannot have lost
         // data.
         var opened = new AtomicBoolean();
@@ -197,7 +212,7 @@ public final class LogDirectory implements AutoCloseable {
         var directory = new LogDirectory(failStop, path, config, background, nonces);
         opened.set(true);
         try {
-            directory.replayJournal();
+            directory.replayJournal(nowMs);
         } catch (RuntimeException e) {
             directory.directoryLock.close();
             throw e;
@@ -230,7 +245,7 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    private void replayJournal() {
+    private void replayJournal(long nowMs) {
         var logs =
                 new SegmentRestorer.Logs() {
                     @Override
@@ -242,6 +257,20 @@ public final class LogDirectory implements AutoCloseable {
                     public long recoveryPoint(TopicIdPartition partition) {
                         return LogDirectory.this.recoveryPoint(partition);
                     }
+
+                    @Override
+                    public void quarantine(
+                            TopicIdPartition partition,
+                            Path staging,
+                            OptionalLong pendingEndOffset) {
+                        var entry =
+                                quarantine.addDamaged(staging, partition, pendingEndOffset, nowMs);
+                        LOG.warn(
+                                "Quarantined records of the journal in {}, because their segment or"
+                                        + " its sidecar is missing or corrupt; see 'weir quarantine"
+                                        + " list'",
+                                entry);
+                    }
                 };
         var isReported = new AtomicBoolean();
         Consumer<String> onLoss =
@@ -251,7 +280,28 @@ public final class LogDirectory implements AutoCloseable {
                     }
                 };
         // Until the directory is open, nothing in it can be deleted to free space.
-        disk.runWithReservedSpace(() -> JournalReplay.run(disk, path, logs, onLoss));
+        disk.runWithReservedSpace(() -> onReplayed(JournalReplay.run(disk, path, logs, onLoss)));
+    }
+
+    /// Raises the recovery points to the ends of the replayed batches. Otherwise recovery would
+    /// take a corrupt batch before them for a torn write, and discard them with it.
+    private void onReplayed(Map<TopicIdPartition, Long> endOffsets) {
+        if (unverified) {
+            return;
+        }
+        var raised = new TreeMap<>(endOffsets);
+        raised.entrySet().removeIf(end -> end.getValue() <= recoveryPoint(end.getKey()));
+        raised.keySet().stream()
+                .filter(partition -> recoveryPoint(partition) == 0)
+                .forEach(partition -> files(partition).flushEpochs());
+        lock.lock();
+        try {
+            writeRecoveryPoints(raised);
+        } catch (LogException.DiskFullException e) {
+            LOG.debug("The recovery points of {} are raised later", path, e);
+        } finally {
+            lock.unlock();
+        }
     }
 
     private void onJournalLoss(String reason) {
@@ -553,6 +603,12 @@ public final class LogDirectory implements AutoCloseable {
         return unverified;
     }
 
+    /// Returns whether the directory [is unverified][#isUnverified] because frames of its journal
+    /// were lost, so that any log may lack acknowledged records. Blocks on the disk.
+    public boolean hasLostJournal() {
+        return unverified && LostJournalMarker.exists(disk, path);
+    }
+
     /// Returns whether a replayed journal ended in an invalid frame, and that has not been
     /// [reported][#onTornJournalReported] since. Blocks on the disk.
     public boolean hasTornJournal() {
@@ -580,6 +636,7 @@ public final class LogDirectory implements AutoCloseable {
     /// [dev.weir.log.recovery.RecoveryMode] that an unverified directory requires, or have their
     /// own marker. Durable on return.
     public void markVerified() {
+        LostJournalMarker.delete(disk, path);
         DiskFailureMarker.markVerified(disk, path);
         unverified = false;
     }

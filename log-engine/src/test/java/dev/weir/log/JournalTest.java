@@ -10,20 +10,28 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.checkpoint.OffsetCheckpoint;
 import dev.weir.log.disk.ReservedSpaceDisk;
+import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.inspection.InspectionVisitor;
 import dev.weir.log.inspection.LogInspector;
 import dev.weir.log.journal.JournalConfig;
 import dev.weir.log.journal.JournalFile;
+import dev.weir.log.producer.ProducerStates;
+import dev.weir.log.quarantine.QuarantineReader;
+import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.record.RecordBatches;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -301,6 +309,10 @@ class JournalTest {
 
         assertThat(recovered.isUnverified()).isTrue();
         assertThat(open(recovered, 0).logEndOffset()).isOne();
+        assertThat(reopen(crashed.crashed(CrashPolicy.none())).hasLostJournal()).isTrue();
+        recovered.markVerified();
+        recovered.markUnverified();
+        assertThat(recovered.hasLostJournal()).as("after a later I/O error").isFalse();
     }
 
     @Test
@@ -431,16 +443,112 @@ class JournalTest {
         var recovered = reopen(crashed);
 
         assertThat(recovered.isUnverified()).isTrue();
+        assertThat(recovered.hasLostJournal()).isFalse();
         assertThat(open(recovered, 0).logEndOffset()).isEqualTo(4);
     }
 
-    @Test
-    void segmentWithoutItsSidecarIsReportedAsALoss() {
+    /// Loses the recovery point too if `isCheckpointed` is false, as in a log's first second.
+    private SimulatedDisk afterPowerLoss(boolean isCheckpointed) {
+        var crashed = afterPowerLoss();
+        if (!isCheckpointed) {
+            crashed.delete(PATH.resolve(OffsetCheckpoint.RECOVERY_POINT_FILE));
+        }
+        return crashed;
+    }
+
+    private Path sidecar() {
+        return Path.of(segment().toString().replace(".log", ".sidecar"));
+    }
+
+    private List<ByteBuffer> batchesFrom(long offset) {
+        return LogFixture.batches(logs.getFirst(), offset, 1 << 20);
+    }
+
+    private static List<ByteBuffer> quarantinedBatches(LogDirectory recovered) {
+        var batches = new ArrayList<ByteBuffer>();
+        for (var entry : recovered.quarantine().list()) {
+            var page = recovered.reader(entry).read(QuarantineReader.Cursor.START);
+            RecordBatches.in(page.batches()).forEach(it -> batches.add(LogFixture.copy(it)));
+        }
+        return batches;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void segmentWithoutAValidSidecarIsRestored(boolean isDeleted) {
         startWithFrames(3);
         var crashed = afterPowerLoss();
-        crashed.delete(Path.of(segment().toString().replace(".log", ".sidecar")));
+        if (isDeleted) {
+            crashed.delete(sidecar());
+        } else {
+            crashed.corrupt(sidecar(), 10, 1);
+        }
 
-        assertThat(reopen(crashed).isUnverified()).isTrue();
+        var recovered = reopen(crashed);
+
+        assertThat(recovered.isUnverified()).isFalse();
+        assertThat(recovered.quarantine().list()).isEmpty();
+        assertThat(LogFixture.batches(open(recovered, 0), 0, 1 << 20)).isEqualTo(batchesFrom(0));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void entriesForALostFileAboveTheRecoveryPointAreQuarantined(boolean isSidecar) {
+        startWithFrames(3);
+        var crashed = afterPowerLoss(false);
+        crashed.delete(isSidecar ? sidecar() : segment());
+
+        reopen(crashed);
+
+        var recovered = reopen(crashed.crashed(CrashPolicy.none()));
+        assertThat(quarantinedBatches(recovered)).isEqualTo(batchesFrom(1));
+        assertThat(recovered.quarantine().pending()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void entriesForALostSegmentOrDirectoryCanBeSalvaged(boolean isDirectory) {
+        startWithFrames(3);
+        var partition = logs.getFirst().partition();
+        var crashed = afterPowerLoss();
+        crashed.delete(segment());
+        if (isDirectory) {
+            var path = PATH.resolve(partition.directoryName());
+            crashed.list(path).forEach(crashed::delete);
+            crashed.delete(path);
+        }
+
+        var recovered = reopen(crashed);
+
+        assertThat(recovered.isUnverified()).as("the other logs are complete").isFalse();
+        assertThatThrownBy(() -> open(recovered, 0))
+                .isInstanceOf(LogException.CorruptLogException.class);
+        assertThat(quarantinedBatches(recovered)).isEqualTo(batchesFrom(1));
+        assertThat(recovered.scanIntact(partition, 0, () -> {}))
+                .flatMap(log -> log.summary().intact())
+                .containsExactly(new OffsetRange(1, 4));
+    }
+
+    @Test
+    void corruptBatchBeforeTheReplayedOnesIsNoTornTail() {
+        startWithFrames(3);
+        var crashed = afterPowerLoss(false);
+        crashed.corrupt(segment(), batchesFrom(0).getFirst().remaining() - 2, 1);
+
+        assertThat(open(reopen(crashed), 0).logEndOffset()).isEqualTo(4);
+    }
+
+    @Test
+    void deletionTruncationAndResetLeaveNothingInQuarantine() {
+        start(CONFIG, 3);
+        appendAndFlush(logs);
+
+        directory.delete(logs.get(0).partition());
+        logs.get(1).truncateTo(0);
+        logs.get(2).resetTo(1, LeaderEpochHistory.empty(), new ProducerStates(10, 1));
+        directory.checkpoint();
+
+        assertThat(reopen(afterPowerLoss()).quarantine().list()).isEmpty();
     }
 
     @Test

@@ -70,7 +70,7 @@ final class JournalMutations {
                             .withLikelySeed(71),
                     inLog(
                                     "replayed segments are flushed only when their logs are opened",
-                                    "LOST",
+                                    "LOST RECOVERY",
                                     "journal/SegmentRestorer",
                                     "restored.forEach(DiskFile::flush);",
                                     "")

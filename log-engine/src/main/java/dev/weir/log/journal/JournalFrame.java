@@ -51,6 +51,18 @@ record JournalFrame(ByteBuffer bytes) {
 
     /// Batches that were appended to a segment at `position`.
     record Entry(SegmentKey segment, int position, ByteBuffer batches) {
+        long baseOffset() {
+            return RecordBatch.peek(batches, 0).baseOffset();
+        }
+
+        int leaderEpoch() {
+            return RecordBatch.peek(batches, 0).leaderEpoch();
+        }
+
+        int endPosition() {
+            return position + batches.limit();
+        }
+
         /// Returns the offset after the last batch.
         long endOffset() {
             long endOffset = 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.journal;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
@@ -10,6 +11,7 @@ import org.slf4j.LoggerFactory;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -33,12 +35,20 @@ public final class JournalReplay {
     private final SegmentRestorer segments;
     private final Consumer<String> onLoss;
 
+    /// Like [#onLoss], for a loss of frames, which may have belonged to any log.
+    private final Consumer<String> onLostFrames;
+
     private boolean hasDamagedFrame;
 
-    private JournalReplay(long journalId, SegmentRestorer segments, Consumer<String> onLoss) {
+    private JournalReplay(
+            long journalId,
+            SegmentRestorer segments,
+            Consumer<String> onLoss,
+            Consumer<String> onLostFrames) {
         this.journalId = journalId;
         this.segments = segments;
         this.onLoss = onLoss;
+        this.onLostFrames = onLostFrames;
     }
 
     /// Replays and removes the directory's journal, if it has one. Durable on return. If this
@@ -46,39 +56,51 @@ public final class JournalReplay {
     ///
     /// @param onLoss receives each reason why acknowledged records may be lost. It must record the
     ///   loss durably, because the journal is removed nevertheless.
-    public static void run(
+    /// @return the end offset of each log's replayed batches. Unless there was a loss, the log's
+    ///   segments are flushed up to it.
+    public static Map<TopicIdPartition, Long> run(
             Disk disk, Path directory, SegmentRestorer.Logs logs, Consumer<String> onLoss) {
         var id = LogDirectoryIdentity.journalId(disk, directory);
+        Map<TopicIdPartition, Long> endOffsets = Map.of();
         if (id.isPresent()) {
-            replay(disk, directory, id.getAsLong(), logs, onLoss);
+            Consumer<String> onLostFrames =
+                    reason -> {
+                        LostJournalMarker.create(disk, directory);
+                        onLoss.accept(reason);
+                    };
+            endOffsets = replay(disk, directory, id.getAsLong(), logs, onLoss, onLostFrames);
         } else if (disk.exists(directory.resolve(JournalFile.NAME))) {
             // The identity may have been restored from an older copy. Otherwise these are the
             // remains of an interrupted creation or removal, whose gaps are no loss.
             JournalCheckpoint.journalId(disk, directory)
-                    .ifPresent(unlisted -> replay(disk, directory, unlisted, logs, _ -> {}));
+                    .ifPresent(
+                            unlisted -> replay(disk, directory, unlisted, logs, _ -> {}, _ -> {}));
         }
         JournalFile.remove(disk, directory);
+        return endOffsets;
     }
 
-    private static void replay(
+    private static Map<TopicIdPartition, Long> replay(
             Disk disk,
             Path directory,
             long id,
             SegmentRestorer.Logs logs,
-            Consumer<String> onLoss) {
+            Consumer<String> onLoss,
+            Consumer<String> onLostFrames) {
         try (var segments = new SegmentRestorer(disk, directory, logs, onLoss)) {
-            var replay = new JournalReplay(id, segments, onLoss);
+            var replay = new JournalReplay(id, segments, onLoss, onLostFrames);
             replay.replay(disk, directory);
             if (replay.hasDamagedFrame || segments.isTailUncertain()) {
                 TornJournalMarker.create(disk, directory);
             }
+            return segments.endOffsets();
         }
     }
 
     private void replay(Disk disk, Path directory) {
         var path = directory.resolve(JournalFile.NAME);
         if (!disk.exists(path)) {
-            onLoss.accept(JournalFile.NAME + " is missing");
+            onLostFrames.accept(JournalFile.NAME + " is missing");
             return;
         }
         var checkpoint = JournalCheckpoint.read(disk, directory, journalId);
@@ -88,7 +110,7 @@ public final class JournalReplay {
         var needed = checkpoint.orElse(JournalCheckpoint.EMPTY);
         try (var file = disk.open(path)) {
             if (file.sizeBytes() < JournalConfig.MIN_BLOCK_BYTES) {
-                onLoss.accept(JournalFile.NAME + " is truncated");
+                onLostFrames.accept(JournalFile.NAME + " is truncated");
                 return;
             }
             var buffer =
@@ -99,7 +121,7 @@ public final class JournalReplay {
                     Math.max(needed.endSequence(), frames.isEmpty() ? 0 : frames.lastKey() + 1);
             long missingFrames = endSequence - needed.startSequence() - frames.size();
             if (checkpoint.isPresent() && missingFrames > 0) {
-                onLoss.accept(
+                onLostFrames.accept(
                         JournalFile.NAME + " is corrupt (missing frames: " + missingFrames + ")");
             }
             frames.values().forEach(location -> apply(file, location, buffer));
@@ -119,7 +141,9 @@ public final class JournalReplay {
             file.read(
                     start,
                     buffer.clear(),
-                    at -> onLoss.accept(JournalFile.NAME + " is unreadable at position " + at));
+                    at ->
+                            onLostFrames.accept(
+                                    JournalFile.NAME + " is unreadable at position " + at));
             buffer.flip();
             for (int index = 0; index < buffer.limit(); index += JournalConfig.MIN_BLOCK_BYTES) {
                 var frame = JournalFrame.at(buffer, index, journalId).orElse(null);
@@ -140,7 +164,7 @@ public final class JournalReplay {
                 .ifPresentOrElse(
                         frame -> frame.entries().forEach(segments::restore),
                         () ->
-                                onLoss.accept(
+                                onLostFrames.accept(
                                         JournalFile.NAME
                                                 + " is corrupt at position "
                                                 + location.position()));

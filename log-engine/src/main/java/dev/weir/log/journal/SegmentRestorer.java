@@ -11,18 +11,25 @@ import dev.weir.log.segment.SidecarContent;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /// Writes the entries of a journal into their segments.
 ///
-/// An entry is skipped unless its segment is still active. Truncation, compaction and deletion
+/// An entry is skipped if its segment is no longer active. Truncation, compaction and deletion
 /// remove a segment or replace its identity, and an end is recorded in its sidecar only after its
 /// journaled batches have been flushed.
+///
+/// Files may also be lost or corrupt. An entry that cannot be written because of that is
+/// quarantined, with all later entries of its segment. A removal first lowers the recovery point or
+/// raises the log start offset, so those two tell a lost file from a removed one.
 ///
 /// Not thread-safe.
 public final class SegmentRestorer implements AutoCloseable {
@@ -35,6 +42,32 @@ public final class SegmentRestorer implements AutoCloseable {
 
         /// Returns the offset below which the partition's segments are known to be flushed.
         long recoveryPoint(TopicIdPartition partition);
+
+        /// Moves a directory with segments into quarantine. Durable on return.
+        ///
+        /// @param pendingEndOffset their end offset if the replica will be refilled or salvaged
+        void quarantine(TopicIdPartition partition, Path staging, OptionalLong pendingEndOffset);
+    }
+
+    /// The state of a segment that has entries.
+    private sealed interface Target {
+        /// The segment was sealed, truncated, replaced or removed.
+        record Obsolete() implements Target {}
+
+        /// @param nextBaseOffset that of the next segment, or `Long.MAX_VALUE`
+        record Active(DiskFile file, long nextBaseOffset) implements Target {}
+
+        /// The segment's file is lost.
+        ///
+        /// @param isLogRejected whether the recovery of the log will notice that
+        record Missing(long logStartOffset, boolean isLogRejected) implements Target {}
+
+        /// The segment has no valid sidecar, and no entry has continued its batches so far.
+        ///
+        /// @param wasDurable false if it may be a successor of the same name that was never flushed
+        record Unidentified(
+                Active segment, ValidPrefix prefix, long logStartOffset, boolean wasDurable)
+                implements Target {}
     }
 
     private final Disk disk;
@@ -43,12 +76,11 @@ public final class SegmentRestorer implements AutoCloseable {
     private final Optional<Disk.Volume> volume;
     private final ByteBuffer probe = ByteBuffer.allocate(1);
 
-    /// The file of each segment that has entries; empty if they are skipped.
-    private final Map<JournalFrame.SegmentKey, Optional<DiskFile>> files = new LinkedHashMap<>();
-
-    /// The log start offset for each segment that has lost its sidecar. A segment that lies below
-    /// it was being deleted.
-    private final Map<JournalFrame.SegmentKey, Long> withoutSidecar = new HashMap<>();
+    private final Map<JournalFrame.SegmentKey, Target> targets = new HashMap<>();
+    private final Map<JournalFrame.SegmentKey, QuarantinedEntries> quarantined =
+            new LinkedHashMap<>();
+    private final List<DiskFile> restored = new ArrayList<>();
+    private final Map<TopicIdPartition, Long> endOffsets = new TreeMap<>();
 
     private boolean isTailUncertain;
 
@@ -63,26 +95,73 @@ public final class SegmentRestorer implements AutoCloseable {
     /// Writes an entry even if its bytes appear to be there, because after an I/O error they may be
     /// only in the page cache. Not durable until [#flush].
     void restore(JournalFrame.Entry entry) {
-        var file = files.computeIfAbsent(entry.segment(), _ -> openIfActive(entry)).orElse(null);
-        if (file == null) {
-            var segment = entry.segment();
-            if (withoutSidecar.containsKey(segment)
-                    && entry.endOffset() > withoutSidecar.get(segment)) {
-                onLoss.accept(
-                        logs.files(segment.partition()).sidecar(segment.baseOffset())
-                                + " is missing or corrupt, and the journal has batches for its"
-                                + " segment");
-            }
+        var kept = quarantined.get(entry.segment());
+        if (kept != null) {
+            kept.add(entry);
             return;
         }
-        int endPosition = entry.position() + entry.batches().remaining();
+        switch (targets.computeIfAbsent(entry.segment(), _ -> findTarget(entry))) {
+            case Target.Obsolete _ -> {
+                // The entry is in a flushed segment, or was removed from the log.
+            }
+            case Target.Active segment -> write(entry, segment);
+            case Target.Missing(long logStartOffset, boolean isLogRejected) -> {
+                if (entry.endOffset() > logStartOffset) {
+                    quarantine(entry, isLogRejected);
+                }
+            }
+            case Target.Unidentified target -> restoreWithoutSidecar(entry, target);
+        }
+    }
+
+    private void write(JournalFrame.Entry entry, Target.Active segment) {
+        var file = segment.file();
         if (entry.position() > file.sizeBytes()) {
-            onLoss.accept(file.path() + " ends before the batches that the journal has for it");
-        } else if (!isWritableAt(file, entry.position()) || !isWritableAt(file, endPosition)) {
-            onLoss.accept(file.path() + " is unreadable where the journal has batches for it");
+            reportLoss(entry, file.path() + " ends before the batches that the journal has for it");
+        } else if (!isWritableAt(file, entry.position())
+                || !isWritableAt(file, entry.endPosition())) {
+            reportLoss(entry, file.path() + " is unreadable where the journal has batches for it");
         } else {
+            // The end that a truncation recorded in the sidecar may be corrupt.
+            long endOffset = Math.min(entry.endOffset(), segment.nextBaseOffset());
+            endOffsets.merge(entry.segment().partition(), endOffset, Math::max);
             file.write(entry.position(), entry.batches());
         }
+    }
+
+    /// Never overwrites a valid batch, which may belong to a later segment of the same name.
+    private void restoreWithoutSidecar(JournalFrame.Entry entry, Target.Unidentified target) {
+        if (entry.endPosition() <= target.prefix().endPosition()
+                || entry.endOffset() <= target.logStartOffset()
+                || entry.baseOffset() >= target.segment().nextBaseOffset()) {
+            return;
+        }
+        var rest = target.prefix().continuationIn(entry);
+        if (target.wasDurable() && rest.isPresent()) {
+            targets.put(entry.segment(), target.segment());
+            write(rest.get(), target.segment());
+        } else if (target.wasDurable()) {
+            reportLoss(
+                    entry,
+                    target.segment().file().path()
+                            + " has no valid sidecar, and the journal's batches do not continue"
+                            + " it");
+        } else if (rest.isPresent()) {
+            // They would undo a reset if the log had been copied again up to this point.
+            quarantine(rest.get(), false);
+        }
+    }
+
+    private void reportLoss(JournalFrame.Entry entry, String reason) {
+        onLoss.accept(reason);
+        quarantine(entry, true);
+    }
+
+    private void quarantine(JournalFrame.Entry first, boolean isPending) {
+        var kept =
+                new QuarantinedEntries(logs.files(first.segment().partition()), first, isPending);
+        quarantined.put(first.segment(), kept);
+        kept.add(first);
     }
 
     /// A write that starts or ends within an unreadable page would fail the whole directory.
@@ -95,30 +174,75 @@ public final class SegmentRestorer implements AutoCloseable {
         return isReadable[0];
     }
 
-    private Optional<DiskFile> openIfActive(JournalFrame.Entry first) {
+    private Target findTarget(JournalFrame.Entry first) {
         var segment = first.segment();
         var partition = logs.files(segment.partition());
-        var log = partition.log(segment.baseOffset());
         if (partition.exists()) {
             CompactionCheckpoint.recover(partition);
         }
-        if (!disk.exists(log)) {
+        var sidecar = sidecar(partition, segment.baseOffset());
+        var own = sidecar.filter(content -> content.identity().nonce() == segment.nonce());
+        if (!disk.exists(partition.log(segment.baseOffset()))) {
             isTailUncertain |= isInLastSegment(first, partition);
-            return Optional.empty();
+            long logStartOffset = partition.readLogStart().orElse(0);
+            if (isDurableOffsetMissing(segment, partition, logStartOffset)) {
+                return new Target.Missing(logStartOffset, true);
+            }
+            // A removal renames the file, and deletes it only after the sidecar.
+            boolean isLost =
+                    own.filter(content -> content.end() == null || content.isSealed()).isPresent()
+                            && !partition.isRenamedForDeletion(segment.baseOffset());
+            return isLost ? new Target.Missing(logStartOffset, false) : new Target.Obsolete();
         }
-        var sidecarPath = partition.sidecar(segment.baseOffset());
-        var sidecar =
-                disk.exists(sidecarPath)
-                        ? SegmentSidecar.read(disk, sidecarPath)
-                        : Optional.<SidecarContent>empty();
-        if (sidecar.isEmpty() && isLastFlushedSegment(segment, partition)) {
-            withoutSidecar.put(segment, partition.readLogStart().orElse(0));
-        } else if (sidecar.isEmpty()) {
-            isTailUncertain |= isInLastSegment(first, partition);
+        if (sidecar.isPresent()) {
+            return own.filter(content -> content.end() == null).isPresent()
+                    ? open(segment, partition)
+                    : new Target.Obsolete();
         }
-        return sidecar.filter(content -> content.identity().nonce() == segment.nonce())
-                .filter(content -> content.end() == null)
-                .map(_ -> disk.open(log));
+        boolean wasDurable = isLastFlushedSegment(segment, partition);
+        if (!wasDurable && logs.recoveryPoint(segment.partition()) > segment.baseOffset()) {
+            return new Target.Obsolete();
+        }
+        isTailUncertain |= !wasDurable && isInLastSegment(first, partition);
+        var opened = open(segment, partition);
+        return new Target.Unidentified(
+                opened,
+                ValidPrefix.of(opened.file()),
+                partition.readLogStart().orElse(0),
+                wasDurable);
+    }
+
+    private Optional<SidecarContent> sidecar(PartitionFiles partition, long baseOffset) {
+        var path = partition.sidecar(baseOffset);
+        return disk.exists(path) ? SegmentSidecar.read(disk, path) : Optional.empty();
+    }
+
+    private Target.Active open(JournalFrame.SegmentKey segment, PartitionFiles partition) {
+        long nextBaseOffset =
+                partition.segmentBaseOffsets().stream()
+                        .filter(base -> base > segment.baseOffset())
+                        .findFirst()
+                        .orElse(Long.MAX_VALUE);
+        var file = disk.open(partition.log(segment.baseOffset()));
+        restored.add(file);
+        return new Target.Active(file, nextBaseOffset);
+    }
+
+    /// Returns whether a segment that does not exist starts below the recovery point, although no
+    /// other segment has taken over its offsets.
+    private boolean isDurableOffsetMissing(
+            JournalFrame.SegmentKey segment, PartitionFiles partition, long logStartOffset) {
+        long offset = Math.max(segment.baseOffset(), logStartOffset);
+        if (logs.recoveryPoint(segment.partition()) <= offset) {
+            return false;
+        }
+        var bases = partition.exists() ? partition.segmentBaseOffsets() : List.<Long>of();
+        var previous = bases.reversed().stream().filter(base -> base <= offset).findFirst();
+        return previous.isEmpty()
+                || sidecar(partition, previous.get())
+                        .flatMap(content -> Optional.ofNullable(content.end()))
+                        .filter(end -> end.offset() <= offset)
+                        .isPresent();
     }
 
     /// Returns whether the entry belongs to the last segment of its log, or to a later one.
@@ -129,8 +253,9 @@ public final class SegmentRestorer implements AutoCloseable {
                                 .allMatch(base -> base <= entry.segment().baseOffset()));
     }
 
-    /// Returns whether entries were skipped because the last segment of their log, or its sidecar,
-    /// does not exist. A truncation or a deletion may have removed it, but it may also be lost.
+    /// Returns whether entries may be missing because the last segment of their log, or its
+    /// sidecar, does not exist. A truncation or a deletion may have removed it, but it may also be
+    /// lost.
     boolean isTailUncertain() {
         return isTailUncertain;
     }
@@ -146,24 +271,27 @@ public final class SegmentRestorer implements AutoCloseable {
                         .noneMatch(base -> base > segment.baseOffset() && base <= completeEnd);
     }
 
-    /// Makes all restored batches durable, and returns the number of their segments.
+    /// Makes all restored and quarantined batches durable, and returns the number of restored
+    /// segments.
     int flush() {
-        var restored = openFiles();
         if (restored.size() >= VOLUME_FLUSH_MIN_SEGMENTS && volume.isPresent()) {
             volume.orElseThrow().flush();
         } else {
             restored.forEach(DiskFile::flush);
         }
+        quarantined.values().forEach(kept -> kept.publish(logs));
         return restored.size();
     }
 
-    private List<DiskFile> openFiles() {
-        return files.values().stream().flatMap(Optional::stream).toList();
+    /// Returns the end offset of each log's restored batches.
+    Map<TopicIdPartition, Long> endOffsets() {
+        return endOffsets;
     }
 
     @Override
     public void close() {
-        openFiles().forEach(DiskFile::close);
+        restored.forEach(DiskFile::close);
+        quarantined.values().forEach(QuarantinedEntries::close);
         volume.ifPresent(Disk.Volume::close);
     }
 }

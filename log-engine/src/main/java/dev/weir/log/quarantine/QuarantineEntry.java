@@ -20,7 +20,8 @@ public record QuarantineEntry(
     public enum Reason {
         /// A follower truncated or reset its log after an unclean election.
         TRUNCATED,
-        /// The log was too corrupt to open, or a salvage replaced it.
+        /// The log was too corrupt to open, a salvage replaced it, or the journal could not be
+        /// replayed into it.
         DAMAGED,
         /// The replica was removed from the node, and the other replicas may lack its records.
         REMOVED,

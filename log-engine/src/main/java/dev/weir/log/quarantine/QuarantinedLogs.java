@@ -126,8 +126,20 @@ public final class QuarantinedLogs {
     public Path addPending(TopicIdPartition partition, long nowMs, long endOffset) {
         var directory = path.resolve(partition.directoryName());
         disk.createDirectories(directory);
-        marker(directory).write(ByteBuffer.allocate(Long.BYTES).putLong(endOffset).array());
-        return add(partition, Reason.DAMAGED, nowMs);
+        return addDamaged(directory, partition, OptionalLong.of(endOffset), nowMs);
+    }
+
+    /// Moves a directory whose contents are durable into quarantine. Durable on return.
+    ///
+    /// @param pendingEndOffset if present, the entry is pending, as after [#addPending]
+    /// @return the new path of the directory
+    public Path addDamaged(
+            Path directory, TopicIdPartition partition, OptionalLong pendingEndOffset, long nowMs) {
+        if (pendingEndOffset.isPresent()) {
+            var payload = ByteBuffer.allocate(Long.BYTES).putLong(pendingEndOffset.getAsLong());
+            marker(directory).write(payload.array());
+        }
+        return publish(directory, partition, Reason.DAMAGED, nowMs);
     }
 
     /// Moves the directory of a closed log into quarantine as a [ReplacedLog]. Durable on return.

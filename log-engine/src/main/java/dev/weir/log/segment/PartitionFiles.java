@@ -223,6 +223,11 @@ public final class PartitionFiles {
         return deleted;
     }
 
+    /// Returns whether a segment's `.log` file is missing because its removal has begun.
+    public boolean isRenamedForDeletion(long baseOffset) {
+        return findRenamed(log(baseOffset)).isPresent();
+    }
+
     private Optional<Path> findRenamed(Path log) {
         if (disk().exists(log)) {
             return Optional.empty();

@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.LongStream;
 
 /// Tests which frames and entries a replay applies, and which of the others it reports as lost.
@@ -42,6 +43,7 @@ class JournalReplayTest {
     private final RecoveryFixture log = new RecoveryFixture();
     private final JournalFile journal = JournalFile.create(log.disk, DIRECTORY, JOURNAL_ID, CONFIG);
     private final List<String> losses = new ArrayList<>();
+    private final List<OptionalLong> quarantined = new ArrayList<>();
     private long recoveryPoint = 1;
     private long nextSequence = 1;
 
@@ -77,6 +79,14 @@ class JournalReplayTest {
                     @Override
                     public long recoveryPoint(TopicIdPartition partition) {
                         return recoveryPoint;
+                    }
+
+                    @Override
+                    public void quarantine(
+                            TopicIdPartition partition,
+                            Path staging,
+                            OptionalLong pendingEndOffset) {
+                        quarantined.add(pendingEndOffset);
                     }
                 };
         JournalReplay.run(disk, DIRECTORY, logs, losses::add);
@@ -219,9 +229,11 @@ class JournalReplayTest {
     void skipsEntryOfDeletedPartition() {
         journal(log.files.identity(0), 0, 0);
         log.disk.delete(log.files.directory());
+        recoveryPoint = 0;
 
         replay();
 
+        assertThat(quarantined).isEmpty();
         assertThat(losses).isEmpty();
         assertThat(log.files.exists()).isFalse();
     }
@@ -246,6 +258,7 @@ class JournalReplayTest {
         replay();
 
         assertLoss("ends before the batches");
+        assertThat(quarantined).containsExactly(OptionalLong.of(3));
         assertThat(storedBatches()).isOne();
     }
 
@@ -262,8 +275,9 @@ class JournalReplayTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, 0", "1, 1", "2, 0"})
-    void missingSidecarIsALossOnlyForTheLastFlushedSegment(long flushedOffset, int lossCount) {
+    @CsvSource({"0, 1, 1", "1, 2, 0", "2, 1, 0"})
+    void entryWithoutASidecarIsReplayedOnlyIntoTheLastFlushedSegment(
+            long flushedOffset, int batchCount, int quarantinedCount) {
         writeJournaledSegment();
         log.writeActive(2, batches(2));
         log.disk.delete(log.files.sidecar(0));
@@ -271,7 +285,35 @@ class JournalReplayTest {
 
         replay();
 
-        assertThat(losses).hasSize(lossCount);
+        assertThat(losses).isEmpty();
+        assertThat(storedBatches()).isEqualTo(batchCount);
+        assertThat(quarantined).hasSize(quarantinedCount);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 2", "5, 1"})
+    void entryThatDoesNotContinueASegmentWithoutASidecarIsALoss(long offset, int epoch) {
+        journal(log.writeActive(0, List.of(batch(offset, epoch))), BATCH_BYTES, 1);
+        log.disk.delete(log.files.sidecar(0));
+
+        replay();
+
+        assertLoss("do not continue it");
+        assertThat(storedBatches()).isOne();
+        assertThat(quarantined).containsExactly(OptionalLong.of(2));
+    }
+
+    @Test
+    void quarantinesNothingOfSegmentsThatWereMergedOrAreBeingRemoved() {
+        log.writeSealed(0, batches(0, 1, 2));
+        journal(log.files.identity(1), BATCH_BYTES, 2);
+        journal(log.writeActive(3, batches(3)), BATCH_BYTES, 4);
+        log.disk.rename(log.files.log(3), Path.of(log.files.log(3) + ".00ff.gone"));
+        recoveryPoint = 3;
+
+        replay();
+
+        assertThat(quarantined).isEmpty();
     }
 
     @Test

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.journal;
+
+import dev.weir.log.disk.DiskFile;
+import dev.weir.log.segment.BufferedBatchReader;
+import dev.weir.record.BatchValidationResult;
+import dev.weir.record.RecordBatch;
+
+import java.util.Optional;
+
+/// The end of the valid batches at the start of a segment file. If the segment has lost its
+/// sidecar, and so its nonce, this decides whether a journal entry belongs to it.
+///
+/// @param leaderEpoch that of the last batch, or -1 if there is none
+record ValidPrefix(int endPosition, long endOffset, int leaderEpoch) {
+
+    /// Reads the file up to its first invalid batch. Blocks on disk I/O.
+    static ValidPrefix of(DiskFile file) {
+        long sizeBytes = Math.min(file.sizeBytes(), Integer.MAX_VALUE);
+        var reader = BufferedBatchReader.onHeap(file, sizeBytes);
+        var prefix = new ValidPrefix(0, 0, -1);
+        while (prefix.endPosition < sizeBytes
+                && reader.batchAt(prefix.endPosition)
+                        instanceof BatchValidationResult.Valid(var batch)) {
+            prefix =
+                    new ValidPrefix(
+                            prefix.endPosition + batch.sizeBytes(),
+                            batch.nextOffset(),
+                            batch.leaderEpoch());
+        }
+        return prefix;
+    }
+
+    /// Returns the part of an entry that directly follows these batches, by position and offset, in
+    /// the same leader epoch. The first batch of an epoch is never journaled, and one leader gives
+    /// an offset to only one record.
+    Optional<JournalFrame.Entry> continuationIn(JournalFrame.Entry entry) {
+        var batches = entry.batches();
+        for (int index = 0; index < batches.limit(); ) {
+            var batch = RecordBatch.peek(batches, index);
+            if (entry.position() + index == endPosition
+                    && batch.baseOffset() == endOffset
+                    && batch.leaderEpoch() == leaderEpoch) {
+                var rest = batches.slice(index, batches.limit() - index);
+                return Optional.of(new JournalFrame.Entry(entry.segment(), endPosition, rest));
+            }
+            index += batch.sizeBytes();
+        }
+        return Optional.empty();
+    }
+}
