@@ -179,6 +179,26 @@ class DamagedReplicaTest {
         assertThat(send("key", new byte[1])).isEqualTo(2 + SalvagePlan.END_MARGIN);
     }
 
+    @Test
+    void soleReplicaWaitsForASalvageAlthoughNoCheckpointShowsWhatItsJournalHad() {
+        start(1);
+        run("topic create t --partitions 1");
+        send("key", new byte[1]);
+        cluster.stop(1);
+        LogDirectoryIdentity.recordJournal(new RealDisk(), operator.dataDir(1), 7);
+
+        cluster.start(1);
+        awaitOutput("topic salvage t", "lost: offsets 1 to 1");
+        assertThat(state().leader()).isEmpty();
+
+        run("topic salvage t --execute");
+        awaitOutput("cluster health", "POSSIBLE_DATA_LOSS");
+        cluster.stop(1);
+        cluster.start(1);
+        assertThat(send("key", new byte[1])).isEqualTo(2 + SalvagePlan.END_MARGIN);
+        assertThat(keys()).hasSize(2);
+    }
+
     private String run(String line) {
         return operator.run(line).succeeded();
     }

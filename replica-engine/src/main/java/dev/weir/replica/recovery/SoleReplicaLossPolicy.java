@@ -6,7 +6,7 @@ import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.PartitionAssignment;
 
 /// Decides whether the only replica of a partition must stay offline until it is salvaged, because
-/// it is known to have lost acknowledged records. If it continued, new records would get their
+/// it has or may have lost acknowledged records. If it continued, new records would get their
 /// offsets.
 public final class SoleReplicaLossPolicy {
 
@@ -24,5 +24,17 @@ public final class SoleReplicaLossPolicy {
                 && !assignment.fsyncUnconfirmed()
                 && assignment.replicationFactor() == 1
                 && !QuarantinePolicy.mayQuarantine(assignment, nodeId);
+    }
+
+    /// Returns the offset that such a log must reach.
+    ///
+    /// The checkpointed high watermark is up to a second old, so it cannot show that a lost journal
+    /// had no later records. Any log that has had a record then counts as one offset too short. The
+    /// first records of a log are never journaled.
+    public static long requiredEndOffset(
+            long logEndOffset, long highWatermark, boolean hasLostJournal) {
+        return hasLostJournal && logEndOffset > 0
+                ? Math.max(highWatermark, logEndOffset + 1)
+                : highWatermark;
     }
 }

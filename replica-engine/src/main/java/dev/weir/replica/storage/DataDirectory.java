@@ -19,6 +19,7 @@ import dev.weir.log.disk.RealDisk;
 import dev.weir.log.disk.ReservedSpaceDisk;
 import dev.weir.log.journal.Journal;
 import dev.weir.log.journal.JournalFile;
+import dev.weir.log.journal.LostJournalMarker;
 import dev.weir.log.journal.TornJournalMarker;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.mailbox.IdleAwarePeriodicTask;
@@ -108,6 +109,7 @@ public final class DataDirectory implements AutoCloseable {
                     DiskFailureMarker.FILE,
                     DiskFailureMarker.UNVERIFIED_FILE,
                     TornJournalMarker.FILE,
+                    LostJournalMarker.FILE,
                     OffsetCheckpoint.HIGH_WATERMARK_FILE,
                     OffsetCheckpoint.RECOVERY_POINT_FILE,
                     JournalFile.NAME,
@@ -393,7 +395,8 @@ public final class DataDirectory implements AutoCloseable {
                         config.path(),
                         config.budgets(),
                         threads.background(),
-                        nonces);
+                        nonces,
+                        environment.clocks().wallMs().getAsLong());
         try {
             return new DataDirectory(config, environment, threads, logs);
         } catch (RuntimeException e) {

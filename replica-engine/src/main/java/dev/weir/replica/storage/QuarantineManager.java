@@ -112,9 +112,15 @@ final class QuarantineManager {
         }
         if (SoleReplicaLossPolicy.mustReachHighWatermark(
                 next.assignment(), context.identity().nodeId(), next.config().durability(), mode)) {
-            log.requireEndOffset(highWatermark);
+            boolean hasLostJournal = isUnverified && directory.hasLostJournal();
+            log.requireEndOffset(
+                    SoleReplicaLossPolicy.requiredEndOffset(
+                            log.logEndOffset(), highWatermark, hasLostJournal));
         }
         try {
+            if (!next.hasPurgeOffsets()) {
+                log.inferPurgeOffset(highWatermark);
+            }
             if (isMarked) {
                 directory.markVerified(next.id());
             }

@@ -120,6 +120,16 @@ class InitialCopyRecoveryTest {
     }
 
     @Test
+    void gapInTheCopyRaisesThePurgeOffset() {
+        push(2, 1, 7, "c", "last");
+
+        restart();
+        apply(1, 2, 2, 3);
+
+        assertThat(awaitSession(1).purgeOffset()).isEqualTo(7);
+    }
+
+    @Test
     void copyIsKeptAfterRestartUntilPartitionHasLeader() {
         restart();
         apply(2, NO_LEADER, 3);
