@@ -77,8 +77,8 @@ final class RaftGroupDirectory {
         AtomicFile.syncParent(target);
     }
 
-    /// Validates the Raft storage, undoes an interrupted installation of a snapshot, and
-    /// quarantines the voters file if it is corrupt.
+    /// Validates the Raft storage, undoes an interrupted installation of a snapshot, deletes
+    /// abandoned transfers, and quarantines the voters file if it is corrupt.
     ///
     /// @throws QuorumException.WipedDirectory if the storage, or its term and vote, are missing
     /// @throws QuorumException.Corrupt if the term and vote are corrupt
@@ -103,6 +103,7 @@ final class RaftGroupDirectory {
         }
         RaftVoteFile.check(directory);
         SnapshotInstallation.undoIfInterrupted(directory);
+        SnapshotInstallation.deleteTransfers(directory);
         quarantineIfCorrupt(votersFile(directory));
     }
 

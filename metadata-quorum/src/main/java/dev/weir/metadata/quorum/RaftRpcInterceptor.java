@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /// A gRPC interceptor for the quorum port that accepts only voter-to-voter calls, and only Raft
 /// messages addressed to this voter.
@@ -48,6 +49,7 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
     private volatile Consumer<RaftPeerId> linkBrokenListener = _ -> {};
 
     private volatile Consumer<TermIndex> voteRequestListener = _ -> {};
+    private volatile LongConsumer snapshotStartListener = _ -> {};
 
     /// Creates the interceptor for the voter with this peer id.
     RaftRpcInterceptor(String peerId, VoterAdmissionGate gate) {
@@ -68,6 +70,14 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
     /// @param listener called on the transport's threads; must not block
     void setVoteRequestListener(Consumer<TermIndex> listener) {
         voteRequestListener = listener;
+    }
+
+    /// Sets the listener that runs before Ratis gets the first chunk of a snapshot. It receives the
+    /// sender's term.
+    ///
+    /// @param listener called on the transport's threads; may block
+    void setSnapshotStartListener(LongConsumer listener) {
+        snapshotStartListener = listener;
     }
 
     @Override
@@ -139,7 +149,7 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
             } else {
                 inbound.filter(header.getRequestorId().toStringUtf8(), message)
                         .ifPresentOrElse(
-                                super::onMessage,
+                                this::deliver,
                                 () ->
                                         reject(
                                                 "voter "
@@ -147,6 +157,15 @@ final class RaftRpcInterceptor implements GrpcServices.Customizer, ServerInterce
                                                         + " rejected the request; see its log for"
                                                         + " the reason"));
             }
+        }
+
+        private void deliver(Q message) {
+            if (message instanceof InstallSnapshotRequestProto install
+                    && install.hasSnapshotChunk()
+                    && install.getSnapshotChunk().getRequestIndex() == 0) {
+                snapshotStartListener.accept(install.getLeaderTerm());
+            }
+            super.onMessage(message);
         }
 
         private void reject(String reason) {

@@ -144,6 +144,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                             log, new RetryingBrokerPortProbe(new TcpBrokerPortProbe()));
             interceptor.setLinkBrokenListener(failureDetector::onLinkBroken);
             interceptor.setVoteRequestListener(new OutdatedCandidateDetector(log)::onVoteRequest);
+            interceptor.setSnapshotStartListener(term -> log.deleteTransfers(directory, term));
             gate.open(log.division);
             return log;
         } catch (IOException | RuntimeException e) {
@@ -172,6 +173,17 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                 halt.onMemberStopped(reason);
             }
         };
+    }
+
+    /// Deletes earlier snapshot transfers for one that a leader of `leaderTerm` begins. Ratis
+    /// rejects a deposed leader, which therefore must not disturb the transfer of its successor.
+    private void deleteTransfers(MetadataDirectory directory, long leaderTerm) {
+        // Ratis writes each chunk, and installs the snapshot, under this monitor.
+        synchronized (division) {
+            if (!isClosed && leaderTerm >= term()) {
+                SnapshotInstallation.deleteTransfers(directory);
+            }
+        }
     }
 
     /// Prefers the stored voters, because the configured ones are outdated after a voter change.

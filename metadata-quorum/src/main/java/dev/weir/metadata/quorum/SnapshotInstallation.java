@@ -5,8 +5,12 @@ import dev.weir.metadata.QuorumException;
 import dev.weir.metadata.identity.AtomicFile;
 import dev.weir.metadata.identity.MetadataDirectory;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -17,11 +21,30 @@ import java.util.Comparator;
 ///
 /// Ratis writes the snapshot into a directory under `tmp/`, renames `sm/` to `sm.tmp<time>/`,
 /// renames the new directory to `sm/`, and then deletes the old snapshots and the log. It flushes
-/// neither the snapshot nor the renames. All methods block on the disk, and throw
-/// [QuorumException.Io] if it fails.
+/// neither the snapshot nor the renames, and never deletes a transfer that was abandoned. All
+/// methods block on the disk. Unless stated otherwise, they throw [QuorumException.Io] if it fails.
 final class SnapshotInstallation {
 
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotInstallation.class);
+
     private SnapshotInstallation() {}
+
+    /// Deletes the files of all transfers that have not been installed, and only logs a failure.
+    ///
+    /// Ratis must be stopped, or the caller must hold the monitor of its division. Ratis could
+    /// otherwise replace its snapshots with a directory that has just been emptied. A transfer that
+    /// is still running fails at its next chunk, and the leader starts it again.
+    static void deleteTransfers(MetadataDirectory directory) {
+        var received = group(directory).resolve("tmp");
+        if (!Files.isDirectory(received)) {
+            return;
+        }
+        try (var transfers = Files.newDirectoryStream(received, "snapshot-*")) {
+            transfers.forEach(MetadataDirectory::deleteTree);
+        } catch (IOException | DirectoryIteratorException | QuorumException e) {
+            LOG.warn("Failed to delete the abandoned snapshot transfers in {}", received, e);
+        }
+    }
 
     /// Makes the received files and their names durable. Must precede the renames.
     static void flushReceivedFiles(MetadataDirectory directory) {

@@ -265,6 +265,29 @@ class RatisMetadataLogTest {
     }
 
     @Test
+    void deletesAbandonedSnapshotTransferAtTheNextOneAndAtAStart() {
+        var identity = MetadataDirectory.identityOf(directory);
+        var log = start(joining(), new RecordingLogListener());
+
+        try (var leader = new ScriptedLeader("1-" + UUID.randomUUID(), 2, identity, log.port());
+                var deposed =
+                        new ScriptedLeader("2-" + UUID.randomUUID(), 1, identity, log.port())) {
+            get(leader.abandonSnapshot(1_000, new byte[10]));
+            get(leader.abandonSnapshot(2_000, new byte[10]));
+            var reply = deposed.abandonSnapshot(3_000, new byte[10]);
+            await("the deposed leader has a response").until(reply::isDone);
+        }
+        assertThat(snapshotFiles(directory)).containsExactly("snapshot.2_2000");
+
+        var copy = copyWhileRunning();
+        log.close();
+        assertThat(filesUnder(copy, "snapshot-")).hasSize(1);
+        var _ = start(config(copy), new RecordingLogListener());
+
+        assertThat(filesUnder(copy, "snapshot-")).isEmpty();
+    }
+
+    @Test
     void keepsItsLogWhenReceivedSnapshotCannotBeFlushed() throws IOException {
         var identity = MetadataDirectory.identityOf(directory);
         var log = start(joining(), new RecordingLogListener());

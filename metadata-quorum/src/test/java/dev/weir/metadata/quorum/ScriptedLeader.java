@@ -107,6 +107,16 @@ final class ScriptedLeader implements AutoCloseable {
 
     /// Sends a snapshot that covers the entries up to and including `index`.
     CompletableFuture<InstallSnapshotReplyProto> installSnapshot(long index, byte[] content) {
+        return sendChunk(index, content, true);
+    }
+
+    /// Sends the first chunk of a longer snapshot, and abandons the transfer.
+    CompletableFuture<InstallSnapshotReplyProto> abandonSnapshot(long index, byte[] content) {
+        return sendChunk(index, content, false);
+    }
+
+    private CompletableFuture<InstallSnapshotReplyProto> sendChunk(
+            long index, byte[] content, boolean isLast) {
         var file =
                 FileChunkProto.newBuilder()
                         .setFilename(
@@ -114,14 +124,14 @@ final class ScriptedLeader implements AutoCloseable {
                         .setTotalSize(content.length)
                         .setFileDigest(ByteString.copyFrom(MD5FileUtil.newMD5().digest(content)))
                         .setData(ByteString.copyFrom(content))
-                        .setDone(true);
+                        .setDone(isLast);
         var chunk =
                 InstallSnapshotRequestProto.SnapshotChunkProto.newBuilder()
                         .setRequestId(UUID.randomUUID().toString())
                         .setTermIndex(TermIndex.valueOf(term, index).toProto())
                         .addFileChunks(file)
                         .setTotalSize(content.length)
-                        .setDone(true);
+                        .setDone(isLast);
         var replies = new Replies<InstallSnapshotReplyProto>(_ -> 0L);
         var stream = RaftServerProtocolServiceGrpc.newStub(channel).installSnapshot(replies);
         stream.onNext(
