@@ -55,6 +55,10 @@ public final class BrokerLifecycle {
     private final ReplicaFaultReporter faults;
     private final ControlledShutdownRequester shutdown;
     private final TreeSet<UUID> failedDirectories = new TreeSet<>();
+
+    /// Unlike `failedDirectories`, this keeps the failures that the controller has received.
+    private final TreeSet<UUID> failedSinceStart = new TreeSet<>();
+
     private final TreeSet<UUID> unproven = new TreeSet<>();
     private final TreeSet<UUID> reportingDirectories = new TreeSet<>();
 
@@ -122,8 +126,10 @@ public final class BrokerLifecycle {
             case LifecycleEvent.LeaderLacksRecords report ->
                     requests.addIncompleteLeaderReport(report);
             case LifecycleEvent.FaultyReplicas(var found) -> faults.setFaults(found);
-            case LifecycleEvent.DirectoryFailed(var directoryId) ->
-                    failedDirectories.add(directoryId);
+            case LifecycleEvent.DirectoryFailed(var directoryId) -> {
+                failedDirectories.add(directoryId);
+                failedSinceStart.add(directoryId);
+            }
             case LifecycleEvent.ShutdownRequested(var timeoutMs) ->
                     shutdown.start(phase == Phase.JOINED, timeoutMs, nowMs, effects);
             case LifecycleEvent.Tick _ -> tick(nowMs, effects);
@@ -358,6 +364,7 @@ public final class BrokerLifecycle {
     private boolean hasPreviouslyFailedDirectory(BrokerState self) {
         return template.directories().stream()
                 .filter(directory -> !template.offlineDirectories().contains(directory))
+                .filter(directory -> !failedSinceStart.contains(directory))
                 .anyMatch(self.failedDirectories()::contains);
     }
 

@@ -325,6 +325,15 @@ class BrokerLifecycleTest {
     }
 
     @Test
+    void keepsRunningWhenDirectoryFailsWhileItsLogsAreRecovered() {
+        script.register();
+        script.handle(new LifecycleEvent.DirectoryFailed(DIRECTORY));
+        script.apply(new DirectoryFailed(NODE, DIRECTORY));
+
+        assertThat(of(LifecycleEffect.Terminate.class, script.applyImage())).isEmpty();
+    }
+
+    @Test
     void keepsRunningWhenDirectoryFailsAfterJoining() {
         script.join();
         script.apply(new DirectoryFailed(NODE, DIRECTORY));
