@@ -3,12 +3,14 @@ package dev.weir.log.disk;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
+import dev.weir.diskspace.DiskShortage;
 import dev.weir.log.LogException;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
+import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.nio.channels.FileChannel;
@@ -26,6 +28,11 @@ final class SyncfsVolume implements Disk.Volume {
 
     private static final Pattern VERSION = Pattern.compile("(\\d+)\\.(\\d+).*");
 
+    /// The error numbers of a shortage on Linux.
+    private static final int ENOSPC = 28;
+
+    private static final int EDQUOT = 122;
+
     /// The native functions, looked up lazily because most nodes never open a volume.
     @SuppressWarnings("restricted") // Weir always starts the JVM with native access enabled.
     private static final class NativeCalls {
@@ -38,13 +45,19 @@ final class SyncfsVolume implements Disk.Volume {
                         FunctionDescriptor.of(
                                 ValueLayout.JAVA_INT, ValueLayout.ADDRESS, ValueLayout.JAVA_INT),
                         Linker.Option.firstVariadicArg(2));
-        static final MethodHandle SYNCFS = ofDescriptor("syncfs");
+        static final MethodHandle SYNCFS =
+                ofDescriptor("syncfs", Linker.Option.captureCallState("errno"));
         static final MethodHandle CLOSE = ofDescriptor("close");
 
-        private static MethodHandle ofDescriptor(String name) {
+        static final MemoryLayout CALL_STATE = Linker.Option.captureStateLayout();
+        static final long ERRNO_OFFSET =
+                CALL_STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
+
+        private static MethodHandle ofDescriptor(String name, Linker.Option... options) {
             return LINKER.downcallHandle(
                     LINKER.defaultLookup().findOrThrow(name),
-                    FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT));
+                    FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT),
+                    options);
         }
     }
 
@@ -105,20 +118,28 @@ final class SyncfsVolume implements Disk.Volume {
             throw new LogException.LogClosedException(directory);
         }
         int result;
-        try {
-            result = (int) NativeCalls.SYNCFS.invokeExact(descriptor);
+        int errno;
+        try (var arena = Arena.ofConfined()) {
+            var callState = arena.allocate(NativeCalls.CALL_STATE);
+            result = (int) NativeCalls.SYNCFS.invokeExact(callState, descriptor);
+            errno = callState.get(ValueLayout.JAVA_INT, NativeCalls.ERRNO_OFFSET);
         } catch (Throwable e) {
             throw new IllegalStateException("the native call syncfs() failed for " + directory, e);
         }
         if (result != 0) {
-            throw IoExceptionMapper.ofFlush(
-                    directory, "syncfs", new IOException("the file system reported a write error"));
+            throw IoExceptionMapper.ofFlush(directory, "syncfs", errorOf(errno));
         }
         try {
             channel.force(true);
         } catch (IOException e) {
             throw IoExceptionMapper.ofFlush(directory, "syncfs", e);
         }
+    }
+
+    static IOException errorOf(int errno) {
+        return errno == ENOSPC || errno == EDQUOT
+                ? DiskShortage.error()
+                : new IOException("the file system reported a write error (errno " + errno + ")");
     }
 
     @Override

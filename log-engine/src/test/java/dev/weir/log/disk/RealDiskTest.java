@@ -4,6 +4,7 @@ package dev.weir.log.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.diskspace.DiskShortage;
 import dev.weir.log.LogException;
 
 import org.junit.jupiter.api.Test;
@@ -68,6 +69,20 @@ class RealDiskTest {
         assertThat(SyncfsVolume.syncfsReportsErrors("Linux", "5.8.0")).isTrue();
         assertThat(SyncfsVolume.syncfsReportsErrors("Linux", "5.4.0-190-generic")).isFalse();
         assertThat(SyncfsVolume.syncfsReportsErrors("Mac OS X", "15.1")).isFalse();
+    }
+
+    @Test
+    void volumeDistinguishesALackOfSpaceFromOtherErrors() {
+        disk.volume(home)
+                .ifPresent(
+                        volume -> {
+                            volume.flush();
+                            volume.close();
+                        });
+
+        assertThat(SyncfsVolume.errorOf(28)).matches(DiskShortage::isCauseOf);
+        assertThat(SyncfsVolume.errorOf(122)).matches(DiskShortage::isCauseOf);
+        assertThat(DiskShortage.isCauseOf(SyncfsVolume.errorOf(5))).isFalse();
     }
 
     @Test
