@@ -55,6 +55,7 @@ import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.broker.tls.CertificateMonitor;
 import dev.weir.broker.tls.NodeTls;
 import dev.weir.broker.transaction.TransactionService;
+import dev.weir.log.disk.RealDisk;
 import dev.weir.metadata.HaltCallback;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.timing.PauseDetector;
@@ -65,7 +66,6 @@ import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DirectoryDependencies;
 import dev.weir.replica.storage.DirectoryOpener;
-import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.SpaceAwaitingOpener;
 
 import io.grpc.Channel;
@@ -135,7 +135,7 @@ public final class BrokerNode implements AutoCloseable {
     private @Nullable GrpcServer server;
     private @Nullable ServiceWiring services;
     private @Nullable BrokerLifecycleManager membership;
-    private @Nullable PartitionRegistry partitions;
+    private @Nullable DataDirectories directories;
     private @Nullable CompletableFuture<?> startOutcome;
     private volatile boolean hasStartFailed;
 
@@ -175,7 +175,7 @@ public final class BrokerNode implements AutoCloseable {
                 BrokerNode::haltProcess,
                 Authenticator.NONE,
                 Authorizer.ALLOW_ALL,
-                new SpaceAwaitingOpener(DataDirectory::open, config.dataDir()));
+                new SpaceAwaitingOpener(DataDirectory::open, config.dataDir(), new RealDisk()));
     }
 
     /// Like [#launch(BrokerConfig)], for a node that identifies and authorizes its clients. Fails
@@ -223,6 +223,16 @@ public final class BrokerNode implements AutoCloseable {
     /// Returns the port of the client listener.
     public int port() {
         return required(server).port();
+    }
+
+    DataDirectories directories() {
+        return required(directories);
+    }
+
+    /// Returns whether the node follows a leader of the metadata quorum, without which it could not
+    /// register again after a restart. Does not block.
+    boolean isConnectedToQuorum() {
+        return required(metadataAccess).readinessFailure().isEmpty();
     }
 
     /// Returns the event loops, for tests that block them.
@@ -307,7 +317,7 @@ public final class BrokerNode implements AutoCloseable {
                         new DirectoryDependencies(ports, requests::directoryFailed),
                         opener);
         shutdown.add(Component.DATA, data::close);
-        partitions = data.partitions();
+        directories = data;
         data.observeFlushes(metrics::flushed);
         var loops = EventLoops.start(config.workerThreads());
         eventLoops = loops;
@@ -768,7 +778,7 @@ public final class BrokerNode implements AutoCloseable {
                 "Waited {} ms for the controller to move leaderships; this node still leads {}"
                         + " partitions",
                 TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs),
-                required(partitions).all().stream().filter(Partition::isLeader).count());
+                directories().partitions().all().stream().filter(Partition::isLeader).count());
     }
 
     private void closeAfterFailedStart() {

@@ -3,6 +3,8 @@ package dev.weir.cli;
 
 import dev.weir.broker.BrokerNode;
 import dev.weir.broker.NodeDirectories;
+import dev.weir.broker.NodeSupervisor;
+import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.logging.Logging;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
@@ -119,12 +121,11 @@ final class ServerCommand implements Callable<Integer> {
                                         "{} has no free bytes or inodes; the node starts when"
                                                 + " space is freed",
                                         config.dataDir()));
-        var node = BrokerNode.launch(config);
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, logger), "stop"));
-        node.problems().addSource(ServerCommand::logOutputProblem);
+        var supervisor = new NodeSupervisor(() -> launch(config));
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(supervisor, logger), "stop"));
         try {
             exitWithParent();
-            node.awaitReady();
+            supervisor.node().awaitReady();
             preloading.join();
             out.println(
                     JsonBuilder.object()
@@ -133,16 +134,23 @@ final class ServerCommand implements Callable<Integer> {
                             .put("pid", ProcessHandle.current().pid())
                             .put("address", config.advertisedAddress().toString()));
             out.flush();
+            supervisor.run();
         } catch (RuntimeException | Error e) {
             // A signal during startup also causes an exception, which is not a failure.
-            if (!isStopping || node.hasStartFailed()) {
+            if (!isStopping || supervisor.node().hasStartFailed()) {
                 exitCode = ServerExitCode.of(e);
                 throw e;
             }
         }
-        // Block until a signal starts the shutdown.
+        // Block until the shutdown hook ends the process.
         new CountDownLatch(1).await();
         return 0;
+    }
+
+    private static BrokerNode launch(BrokerConfig config) {
+        var node = BrokerNode.launch(config);
+        node.problems().addSource(ServerCommand::logOutputProblem);
+        return node;
     }
 
     private static Optional<NodeProblem> logOutputProblem() {
@@ -185,12 +193,13 @@ final class ServerCommand implements Callable<Integer> {
 
     /// Stops the node from the shutdown hook. The exit code is 0 after a clean shutdown on a
     /// signal.
-    private static void stop(BrokerNode node, Logger logger) {
+    private static void stop(NodeSupervisor supervisor, Logger logger) {
         isStopping = true;
         try {
             Logging.beginShutdown();
-            node.close();
-            Logging.flushAndHalt(node.hasStartFailed() && exitCode == 0 ? 1 : exitCode);
+            supervisor.close();
+            Logging.flushAndHalt(
+                    supervisor.node().hasStartFailed() && exitCode == 0 ? 1 : exitCode);
         } catch (RuntimeException | Error e) {
             logger.error("The node did not shut down cleanly", e);
             Logging.flushAndHalt(1);

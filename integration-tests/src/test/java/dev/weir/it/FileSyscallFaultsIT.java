@@ -80,8 +80,7 @@ class FileSyscallFaultsIT {
         "fsync, EIO, */data/*-*-*-*-*-?",
         "fsync, EIO, */data",
         "write, EIO, */data/*checkpoint*",
-        "'fsync,fdatasync', EIO, */data/*checkpoint*",
-        "fdatasync, ENOSPC, " + LOGS
+        "'fsync,fdatasync', EIO, */data/*checkpoint*"
     })
     void dataDirectoryErrorTakesItOfflineAndWritesContinue(String calls, String error, String files)
             throws IOException {
@@ -105,6 +104,31 @@ class FileSyscallFaultsIT {
             assertThat(failed).content().contains(errnoMessage(error));
             Files.delete(failed);
             restartAndFinish(node, topic, load);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({LOGS, "*/data/journal.wal"})
+    void flushWithoutSpaceRestartsTheNodeWithinItsProcessAndWritesContinue(String files) {
+        var node = nonController();
+        var topic = createTopic();
+        try (var load = VerifiableWorkload.start(topic, PARTITIONS, cluster.connection())) {
+            load.awaitMore(100);
+            var logPosition = node.logText().length();
+            disks.inject(node.id(), new Fault("fdatasync", "ENOSPC", 1, files));
+            writeThroughOtherNode(node, topic + "-more");
+
+            awaitCluster("node " + node.id() + " has restarted")
+                    .until(
+                            () ->
+                                    node.logText()
+                                            .substring(logPosition)
+                                            .matches("(?s).*Restarting the node.*is unfenced.*"));
+            disks.clear(node.id());
+            finish(topic, load);
+            assertThat(errors(node, logPosition))
+                    .anyMatch(line -> line.contains("is offline until its disk has space"))
+                    .noneMatch(line -> line.contains("halting: "));
         }
     }
 

@@ -4,6 +4,7 @@ package dev.weir.log;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.diskspace.DiskShortage;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
@@ -201,7 +202,10 @@ public final class LogDirectory implements AutoCloseable {
                                         background,
                                         () ->
                                                 DiskFailureMarker.write(
-                                                        disk, path, failure.getMessage() + ""));
+                                                        disk,
+                                                        path,
+                                                        failure.getMessage() + "",
+                                                        !DiskShortage.isCauseOf(failure)));
                             }
                         },
                         failure ->
@@ -225,6 +229,13 @@ public final class LogDirectory implements AutoCloseable {
     ///
     /// @param isMarked whether the failure leaves a [DiskFailureMarker]
     private static void logFailure(Path path, LogException failure, boolean isMarked) {
+        if (DiskShortage.isCauseOf(failure)) {
+            LOG.error(
+                    "Data directory {} is offline until its disk has space: {}",
+                    path,
+                    failure.getMessage());
+            return;
+        }
         LOG.error(
                 "Data directory {} is offline after an I/O error and accepts no more writes: {}{}",
                 path,

@@ -17,7 +17,8 @@ import java.util.Optional;
 /// them from the page cache, flush them successfully and wrongly consider them durable. Two files
 /// prevent this:
 ///
-/// - `failed` keeps the directory from being opened until an operator removes it.
+/// - `failed` keeps the directory from being opened until an operator removes it. It is not written
+///   if the error was a lack of space.
 /// - `unproven` remains until the logs have been recovered without treating data above their
 ///   recovery points as durable. A log that is too corrupt for that gets the file in its own
 ///   directory.
@@ -38,13 +39,14 @@ public final class DiskFailureMarker {
 
     private DiskFailureMarker() {}
 
-    /// Writes both markers on a best-effort basis, ignoring I/O errors. Even if the flush fails, a
+    /// Writes the markers on a best-effort basis, ignoring I/O errors. Even if the flush fails, a
     /// process that starts before the next reboot finds them in the page cache.
     ///
     /// @param disk the underlying disk, not the fail-stop wrapper, which rejects all writes after
     ///   the failure
-    public static void write(Disk disk, Path directory, String reason) {
-        for (var name : List.of(UNVERIFIED_FILE, FILE)) {
+    /// @param needsRepair whether to write `failed` as well as `unproven`
+    public static void write(Disk disk, Path directory, String reason, boolean needsRepair) {
+        for (var name : needsRepair ? List.of(UNVERIFIED_FILE, FILE) : List.of(UNVERIFIED_FILE)) {
             try {
                 writeFile(disk, directory.resolve(name), reason);
             } catch (LogException _) {

@@ -3,7 +3,9 @@ package dev.weir.replica.storage;
 
 import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.DirectoryShortage;
 import dev.weir.log.LogException;
+import dev.weir.log.disk.Disk;
 import dev.weir.log.journal.Journal;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.replica.clock.ClockMonitor;
@@ -27,6 +29,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /// Opens and manages all data directories of a node. The main directory (`data.dir`) is required.
 /// Each extra directory (`data.extra.dirs`) is opened, fails and recovers independently.
@@ -268,6 +271,41 @@ public final class DataDirectories implements AutoCloseable {
         return (long) offline.reasons().size()
                 + offline.unknown()
                 + directories.stream().filter(DataDirectory::hasFailed).count();
+    }
+
+    /// Returns the shortages that keep directories offline, the main one's first. Does not block.
+    public List<DirectoryShortage> shortages() {
+        return Stream.concat(
+                        directories.stream().flatMap(directory -> directory.shortage().stream()),
+                        offline.shortages().stream())
+                .toList();
+    }
+
+    /// Returns whether a restart of the node would end one of the [#shortages], and could open the
+    /// main directory. Calls [DirectoryShortage#prepareReopen] for each of them.
+    ///
+    /// @param disk gives access to the directories, which reject all writes after a failure
+    public boolean prepareRestart(Disk disk) {
+        var ended = shortages().stream().filter(shortage -> shortage.prepareReopen(disk)).toList();
+        if (main.logs().failure().isPresent()) {
+            return main.shortage().filter(ended::contains).isPresent();
+        }
+        return !ended.isEmpty()
+                && DirectoryShortage.hasSpace(disk, main.path(), DirectoryShortage.MIN_FREE_BYTES);
+    }
+
+    /// Waits until the threads of the closed directories have ended, which [#close] does not
+    /// guarantee if a disk hangs. Until then, this process must not open the directories again.
+    ///
+    /// @param timeoutMs the longest wait for one thread pool
+    /// @return false after a timeout
+    public boolean awaitStopped(long timeoutMs) throws InterruptedException {
+        for (var directory : directories) {
+            if (!directory.awaitStopped(timeoutMs)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /// Closes all directories in parallel. See [DataDirectory#close].

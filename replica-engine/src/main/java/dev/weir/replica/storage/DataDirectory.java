@@ -4,6 +4,7 @@ package dev.weir.replica.storage;
 import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.diskspace.Ballast;
+import dev.weir.log.DirectoryShortage;
 import dev.weir.log.FlushTicket;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
@@ -598,6 +599,16 @@ public final class DataDirectory implements AutoCloseable {
         return failed.get();
     }
 
+    /// Returns the lack of space that has failed the directory, if that is the cause.
+    Optional<DirectoryShortage> shortage() {
+        return directory.failure().flatMap(failure -> DirectoryShortage.of(path(), failure));
+    }
+
+    /// See [StorageExecutors#awaitStopped].
+    boolean awaitStopped(long timeoutMs) throws InterruptedException {
+        return threads.awaitStopped(timeoutMs);
+    }
+
     private void onLogFailure(LogException failure) {
         if (failure instanceof LogException.CorruptLogException) {
             var message = failure.getMessage() + "";
@@ -727,8 +738,11 @@ public final class DataDirectory implements AutoCloseable {
         clean &= PartitionShutdown.close(open, threads.recovery());
         clean &= !partitions.hasOffline();
         clean &= open.stream().allMatch(partition -> partition.log().failure().isEmpty());
-        finish(clean && confirmed.get());
-        threads.stop();
+        try {
+            finish(clean && confirmed.get());
+        } finally {
+            threads.stop();
+        }
     }
 
     private void finish(boolean clean) {

@@ -83,9 +83,13 @@ final class ExtraDirectoriesFile {
         return new TreeMap<>(paths);
     }
 
-    /// Clears a directory's failure mark in memory, and returns whether it was set.
-    synchronized boolean clearFailed(UUID directoryId) {
-        return failed.remove(directoryId);
+    synchronized boolean isFailed(UUID directoryId) {
+        return failed.contains(directoryId);
+    }
+
+    /// Clears a directory's failure mark in memory.
+    synchronized void clearFailed(UUID directoryId) {
+        failed.remove(directoryId);
     }
 
     /// Marks a directory as failed. Durable on return.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.log.DirectoryShortage;
 import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
@@ -36,6 +37,7 @@ final class ExtraDirectoryLoader {
     private final DataDirectory main;
     private final List<DataDirectory> open = new ArrayList<>();
     private final Map<Path, String> rejected = new LinkedHashMap<>();
+    private final List<DirectoryShortage> shortages = new ArrayList<>();
 
     /// @param config the main directory's configuration
     /// @param main the main directory, already open
@@ -57,8 +59,12 @@ final class ExtraDirectoryLoader {
     /// @param reasons the cause for each previously known directory, by id
     /// @param paths the last known paths of those directories, by id
     /// @param unknown the number of directories that failed to open and were not known before
+    /// @param shortages the formatted directories that lacked the space to be opened
     record OfflineDirectories(
-            SortedMap<UUID, String> reasons, SortedMap<UUID, Path> paths, int unknown) {}
+            SortedMap<UUID, String> reasons,
+            SortedMap<UUID, Path> paths,
+            int unknown,
+            List<DirectoryShortage> shortages) {}
 
     void open(List<Path> paths) {
         for (var path : paths) {
@@ -66,6 +72,9 @@ final class ExtraDirectoryLoader {
                 open.add(open(path));
             } catch (RuntimeException e) {
                 rejected.put(path, e.getMessage() + "");
+                DirectoryShortage.of(path, e)
+                        .filter(_ -> ownIdentity(path).isPresent())
+                        .ifPresent(shortages::add);
             }
         }
     }
@@ -84,14 +93,17 @@ final class ExtraDirectoryLoader {
                 throw new StorageException.CopiedDirectory(path, other.path());
             }
         }
-        if (!known.clearFailed(id) || opened.startupState().unverified()) {
+        if (!known.isFailed(id) || opened.startupState().unverified()) {
+            known.clearFailed(id);
             return opened;
         }
         // The directory could not record its own failure. Data that is only in the page cache must
         // not be treated as durable.
-        DiskFailureMarker.markUnverified(
-                opened.disk(), path, "it had failed, and has kept no mark of that");
-        opened.close();
+        try (opened) {
+            DiskFailureMarker.markUnverified(
+                    opened.disk(), path, "it had failed, and has kept no mark of that");
+        }
+        known.clearFailed(id);
         return openFormatted(config.withPath(path));
     }
 
@@ -149,7 +161,7 @@ final class ExtraDirectoryLoader {
                                 LOG.error(
                                         "Ignoring a data directory that cannot be opened: {}",
                                         reason));
-        return new OfflineDirectories(reasons, paths, others.size());
+        return new OfflineDirectories(reasons, paths, others.size(), List.copyOf(shortages));
     }
 
     private String describeAbsence(Path path) {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import dev.weir.log.DirectoryShortage;
 import dev.weir.log.LogException;
+import dev.weir.log.disk.Disk;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,7 +16,8 @@ import java.util.UUID;
 /// attempt keeps the journal, so it can be repeated.
 ///
 /// The node cannot run without its main directory, so that wait has no timeout. Another directory
-/// fails after about six seconds, so that it does not keep the rest of the node down.
+/// fails after about six seconds, or at once if a flush has failed, so that it does not keep the
+/// rest of the node down.
 ///
 /// Thread-safe. An interrupt ends the wait with the last failure.
 public final class SpaceAwaitingOpener implements DirectoryOpener {
@@ -26,8 +29,11 @@ public final class SpaceAwaitingOpener implements DirectoryOpener {
 
     private final DirectoryOpener opener;
     private final Path mainDirectory;
+    private final Disk disk;
 
-    public SpaceAwaitingOpener(DirectoryOpener opener, Path mainDirectory) {
+    /// @param disk gives access to the main directory while it is not open
+    public SpaceAwaitingOpener(DirectoryOpener opener, Path mainDirectory, Disk disk) {
+        this.disk = disk;
         this.mainDirectory = mainDirectory;
         this.opener = opener;
     }
@@ -38,8 +44,10 @@ public final class SpaceAwaitingOpener implements DirectoryOpener {
         for (long delayMs = FIRST_DELAY_MS; ; delayMs = Math.min(2 * delayMs, MAX_DELAY_MS)) {
             try {
                 return opener.open(config, ports, incarnation);
-            } catch (LogException.DiskFullException full) {
-                if (delayMs == MAX_DELAY_MS && !config.path().equals(mainDirectory)) {
+            } catch (LogException full) {
+                var shortage = DirectoryShortage.of(config.path(), full).orElseThrow(() -> full);
+                if ((delayMs == MAX_DELAY_MS || shortage.hasFailedFlush())
+                        && !config.path().equals(mainDirectory)) {
                     throw full;
                 }
                 if (delayMs == FIRST_DELAY_MS) {
@@ -52,6 +60,9 @@ public final class SpaceAwaitingOpener implements DirectoryOpener {
                 }
                 try {
                     Thread.sleep(delayMs);
+                    while (shortage.hasFailedFlush() && !shortage.prepareReopen(disk)) {
+                        Thread.sleep(MAX_DELAY_MS);
+                    }
                 } catch (InterruptedException _) {
                     Thread.currentThread().interrupt();
                     throw full;

@@ -141,6 +141,30 @@ public record StorageExecutors(
         awaitTermination("background", background);
     }
 
+    /// Waits up to `timeoutMs` for each pool that accesses files, and returns whether all have
+    /// ended.
+    boolean awaitStopped(long timeoutMs) throws InterruptedException {
+        var pools =
+                List.of(
+                        workers,
+                        readers,
+                        flushes,
+                        recovery,
+                        background,
+                        cleaner,
+                        checkpoints,
+                        journal,
+                        repair,
+                        scrub,
+                        scrubRepair);
+        for (var pool : pools) {
+            if (!pool.awaitTermination(timeoutMs, TimeUnit.MILLISECONDS)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /// Threads that do not finish in time are not interrupted, because they may be accessing a
     /// file. They are daemon threads.
     private static void awaitTermination(String name, ExecutorService pool) {

@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.TimelineHistory;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
+import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.disk.DiskFile;
+import dev.weir.log.disk.ForwardingDisk;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.SimulatedDisk;
@@ -194,6 +197,43 @@ class DataDirectoriesTest {
         try (var repaired = open(opener, extra)) {
             assertThat(repaired.startupState().unverified())
                     .containsExactly(repaired.startupState().directories().getLast());
+        }
+    }
+
+    @Test
+    void failedDirectoryWithoutSpaceForItsMarkerStaysFailedAndIsUnlocked() {
+        UUID id;
+        try (var node = start(extra)) {
+            id = node.startupState().directories().getLast();
+        }
+        new ExtraDirectoriesFile(new RealDisk(), main).markFailed(id);
+        var full =
+                new ForwardingDisk(new RealDisk()) {
+                    @Override
+                    public DiskFile create(Path file) {
+                        if (file.endsWith(DiskFailureMarker.UNVERIFIED_FILE)) {
+                            throw new LogException.DiskFullException(file, 0, null);
+                        }
+                        return disk.create(file);
+                    }
+                };
+        DirectoryOpener opener =
+                (config, ports, incarnation) ->
+                        DataDirectory.open(
+                                config,
+                                new DataDirectory.Environment(
+                                        full,
+                                        BootId.ofThisMachine(),
+                                        Clocks.SYSTEM,
+                                        incarnation,
+                                        ports));
+
+        try (var node = serving(open(opener, extra))) {
+            assertThat(node.shortages()).hasSize(1);
+        }
+
+        try (var node = start(extra)) {
+            assertThat(node.startupState().unverified()).containsExactly(id);
         }
     }
 

@@ -3,7 +3,9 @@ package dev.weir.replica.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.diskspace.DiskShortage;
 import dev.weir.log.LogDirectoryConfig;
+import dev.weir.log.LogException;
 import dev.weir.log.LogFixture;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.journal.JournalFile;
@@ -17,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Tests the start of a data directory whose disk has space only at the third attempt.
 class SpaceAwaitingOpenerTest {
@@ -52,17 +55,41 @@ class SpaceAwaitingOpenerTest {
         assertThat(hadJournal).hasSize(3);
     }
 
+    @Test
+    void opensTheDirectoryAsUnverifiedAfterAFlushHasRunOutOfSpace() {
+        var isFull = new AtomicBoolean(true);
+        Runnable flush =
+                () -> {
+                    if (isFull.getAndSet(false)) {
+                        throw new LogException.DiskFailedException(
+                                PATH, "flush", DiskShortage.error());
+                    }
+                };
+
+        try (var opened = open(original, flush)) {
+            assertThat(opened.startupState().unverified()).isTrue();
+        }
+    }
+
     private DataDirectory openWhileFull(SimulatedDisk disk) {
-        DirectoryOpener opener =
-                (config, ports, incarnation) -> {
+        return open(
+                disk,
+                () -> {
                     hadJournal.add(disk.exists(PATH.resolve(JournalFile.NAME)));
                     disk.limitTo(hadJournal.size() < 3 ? 0 : 1L << 30);
+                });
+    }
+
+    private static DataDirectory open(SimulatedDisk disk, Runnable beforeAttempt) {
+        DirectoryOpener opener =
+                (config, ports, incarnation) -> {
+                    beforeAttempt.run();
                     return DataDirectory.open(
                             config,
                             new DataDirectory.Environment(
                                     disk, new BootId("boot"), Clocks.SYSTEM, incarnation, ports));
                 };
-        return new SpaceAwaitingOpener(opener, PATH)
+        return new SpaceAwaitingOpener(opener, PATH, disk)
                 .open(
                         DataDirectoryConfig.of(PATH, new UUID(5, 5), 1, 2),
                         DirectoryDependencies.NONE,

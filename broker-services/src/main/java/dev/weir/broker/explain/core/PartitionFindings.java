@@ -208,7 +208,8 @@ public final class PartitionFindings {
                         "find the first error in the log of node "
                                 + leader
                                 + ", repair or replace the disk, remove the file 'failed' in the"
-                                + " data directory, and restart the node");
+                                + " data directory, and restart the node; if the disk is only full,"
+                                + " freeing space is enough");
     }
 
     private static Finding directoryFull(int leader) {

@@ -61,7 +61,8 @@ final class ReplicaFindings {
                                             + " node "
                                             + node
                                             + ", remove the file 'failed' in the directory if it"
-                                            + " exists, and restart the node"));
+                                            + " exists, and restart the node; if the disk is only"
+                                            + " full, freeing space is enough"));
         }
         if (broker.isShuttingDown()) {
             return Optional.of(

@@ -40,8 +40,9 @@ final class NodeFindings {
                                         + broker.nodeId()
                                         + " failed",
                                 "Other replicas take over the affected partitions. The node's log"
-                                        + " shows the first error. Repair or replace the disk, then"
-                                        + " restart the node."));
+                                    + " shows the first error. If that is a lack of space, free"
+                                    + " some, and the node resumes by itself. Otherwise repair or"
+                                    + " replace the disk, then restart the node."));
             }
         }
         return findings;
