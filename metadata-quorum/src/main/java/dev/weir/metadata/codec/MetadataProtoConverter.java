@@ -214,6 +214,7 @@ public final class MetadataProtoConverter {
                 .setFsyncUnproven(changed.fsyncUnproven())
                 .setUncleanEpoch(changed.uncleanEpoch())
                 .addAllTornTails(changed.tornTails())
+                .setReopenedEpoch(changed.reopenedEpoch())
                 .build();
     }
 
@@ -256,7 +257,8 @@ public final class MetadataProtoConverter {
                 members.getRecoveringList(),
                 members.getFsyncUnproven(),
                 members.getUncleanEpoch(),
-                members.getTornTailsList());
+                members.getTornTailsList(),
+                members.getReopenedEpoch());
     }
 
     /// Encodes the scope of a configuration value.

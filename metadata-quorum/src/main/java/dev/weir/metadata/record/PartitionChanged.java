@@ -29,6 +29,9 @@ import java.util.UUID;
 /// @param tornTails the members of `elr` whose log ended in invalid bytes after a crash. These were
 ///   either an interrupted write or a corrupt committed record, so such a member leads only after
 ///   its log has been compared with another (ADR 0046).
+/// @param reopenedEpoch the last leader epoch whose leader may have read its log from disk since it
+///   was last in sync; 0 if there was none. Such a log is complete unless the disk has lost its end
+///   unnoticed (ADR 0046).
 public record PartitionChanged(
         UUID topicId,
         int partition,
@@ -40,7 +43,8 @@ public record PartitionChanged(
         List<Integer> recovering,
         boolean fsyncUnproven,
         int uncleanEpoch,
-        List<Integer> tornTails)
+        List<Integer> tornTails,
+        int reopenedEpoch)
         implements MetadataRecord {
 
     /// Copies the lists, and rejects negative numbers and duplicate members.
@@ -49,6 +53,7 @@ public record PartitionChanged(
         ArgumentChecks.atLeast(0, leaderEpoch, "leaderEpoch");
         ArgumentChecks.atLeast(0, partitionEpoch, "partitionEpoch");
         ArgumentChecks.atLeast(0, uncleanEpoch, "uncleanEpoch");
+        ArgumentChecks.atLeast(0, reopenedEpoch, "reopenedEpoch");
         isr = ArgumentChecks.distinct(isr, "isr");
         elr = ArgumentChecks.distinct(elr, "elr");
         recovering = ArgumentChecks.distinct(recovering, "recovering");
@@ -68,6 +73,7 @@ public record PartitionChanged(
                 state.recovering(),
                 state.fsyncUnproven(),
                 state.uncleanEpoch(),
-                state.tornTails());
+                state.tornTails(),
+                state.reopenedEpoch());
     }
 }

@@ -33,6 +33,7 @@ import java.util.UUID;
 /// @param partitionEpoch increases by one with every change of leadership or membership
 /// @param fsyncUnproven see [PartitionChanged]
 /// @param uncleanEpoch see [PartitionChanged]; at most the leader epoch
+/// @param reopenedEpoch see [PartitionChanged]; at most the leader epoch
 /// @param deleted the range removed by `DeleteRecords`; changing it does not raise the partition
 ///   epoch
 /// @param acknowledgedUncleanEpoch the last `uncleanEpoch` that an operator has acknowledged, or 0;
@@ -51,6 +52,7 @@ public record PartitionState(
         int partitionEpoch,
         boolean fsyncUnproven,
         int uncleanEpoch,
+        int reopenedEpoch,
         DeletionBoundary deleted,
         int acknowledgedUncleanEpoch) {
 
@@ -82,6 +84,8 @@ public record PartitionState(
         ArgumentChecks.atLeast(0, partitionEpoch, "partitionEpoch");
         ArgumentChecks.atLeast(0, uncleanEpoch, "uncleanEpoch");
         ArgumentChecks.atLeast(uncleanEpoch, leaderEpoch, "leaderEpoch");
+        ArgumentChecks.atLeast(0, reopenedEpoch, "reopenedEpoch");
+        ArgumentChecks.atLeast(reopenedEpoch, leaderEpoch, "leaderEpoch");
         ArgumentChecks.atLeast(0, acknowledgedUncleanEpoch, "acknowledgedUncleanEpoch");
         if (directories.size() != replicas.size()) {
             throw new IllegalArgumentException(
@@ -124,6 +128,7 @@ public record PartitionState(
                 .partitionEpoch(partitionEpoch)
                 .fsyncUnproven(fsyncUnproven)
                 .uncleanEpoch(uncleanEpoch)
+                .reopenedEpoch(reopenedEpoch)
                 .deleted(deleted)
                 .acknowledgedUncleanEpoch(acknowledgedUncleanEpoch);
     }
@@ -236,6 +241,7 @@ public record PartitionState(
         private int partitionEpoch;
         private boolean fsyncUnproven;
         private int uncleanEpoch;
+        private int reopenedEpoch;
         private DeletionBoundary deleted = DeletionBoundary.NONE;
         private int acknowledgedUncleanEpoch;
 
@@ -309,6 +315,11 @@ public record PartitionState(
             return this;
         }
 
+        public Builder reopenedEpoch(int reopenedEpoch) {
+            this.reopenedEpoch = reopenedEpoch;
+            return this;
+        }
+
         public Builder deleted(DeletionBoundary deleted) {
             this.deleted = deleted;
             return this;
@@ -329,7 +340,8 @@ public record PartitionState(
                     .leaderEpoch(change.leaderEpoch())
                     .partitionEpoch(change.partitionEpoch())
                     .fsyncUnproven(change.fsyncUnproven())
-                    .uncleanEpoch(change.uncleanEpoch());
+                    .uncleanEpoch(change.uncleanEpoch())
+                    .reopenedEpoch(change.reopenedEpoch());
         }
 
         /// @throws IllegalArgumentException if the values violate an invariant
@@ -348,6 +360,7 @@ public record PartitionState(
                     partitionEpoch,
                     fsyncUnproven,
                     uncleanEpoch,
+                    reopenedEpoch,
                     deleted,
                     acknowledgedUncleanEpoch);
         }

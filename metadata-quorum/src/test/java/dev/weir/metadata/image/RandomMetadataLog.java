@@ -219,7 +219,8 @@ final class RandomMetadataLog {
                                             List.of(3),
                                             false,
                                             state.leaderEpoch(),
-                                            List.of(1)));
+                                            List.of(1),
+                                            state.leaderEpoch() + 1));
                         });
     }
 

@@ -107,7 +107,8 @@ class ChangeDescriptionTest {
                                 List.of(),
                                 false,
                                 0,
-                                List.of()));
+                                List.of(),
+                                0));
 
         assertThat(description.text()).isEqualTo("Node 3 left the ISR of t-0");
         assertThat(description.nodes()).containsExactly(3);

@@ -293,7 +293,8 @@ class BrokerLifecycleTest {
                         List.of(),
                         false,
                         0,
-                        List.of()));
+                        List.of(),
+                        0));
         script.applyImage();
         assertThat(of(LifecycleEffect.ReadLogEnds.class, script.advanceTime(10_000))).isEmpty();
     }

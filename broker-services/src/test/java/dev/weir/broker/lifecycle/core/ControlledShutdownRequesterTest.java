@@ -138,6 +138,7 @@ class ControlledShutdownRequesterTest {
                         List.of(),
                         false,
                         0,
-                        List.of()));
+                        List.of(),
+                        0));
     }
 }

@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.List;
@@ -43,7 +44,21 @@ final class PartitionLeaderElector {
     /// epochs to form a single change.
     static PartitionState targetState(
             TopicIdPartition id, PartitionState partition, DecisionContext context) {
-        return elect(id, withReportedTornTails(id, partition, context), context);
+        var before = withReportedTornTails(id, partition, context);
+        var next = elect(id, before, context);
+        return next.leader().isPresent()
+                        && mayHaveRestarted(before, next.leader().getAsInt())
+                        && context.image().featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL
+                ? PartitionTransitions.markEpochReopened(next)
+                : next;
+    }
+
+    /// Returns whether a replica that is about to lead may have restarted since it was last in
+    /// sync. A restart takes a member out of the ISR, except for the only member, which merely
+    /// loses its leadership; see [RegisterBrokerDecider].
+    private static boolean mayHaveRestarted(PartitionState partition, int nodeId) {
+        boolean isOnlyMember = partition.isr().size() + partition.elr().size() == 1;
+        return !partition.isr().contains(nodeId) || (isOnlyMember && !partition.isLedBy(nodeId));
     }
 
     private static PartitionState withReportedTornTails(

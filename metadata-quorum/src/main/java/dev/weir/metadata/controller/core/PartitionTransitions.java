@@ -127,6 +127,12 @@ final class PartitionTransitions {
         return state.toBuilder().uncleanEpoch(state.leaderEpoch()).build();
     }
 
+    /// Records that the leader of the current epoch may have read its log from disk since it was
+    /// last in sync.
+    static PartitionState markEpochReopened(PartitionState state) {
+        return state.toBuilder().reopenedEpoch(state.leaderEpoch()).build();
+    }
+
     /// Sets or clears the leader and raises the leader epoch.
     static PartitionState withLeader(PartitionState before, OptionalInt leader) {
         return before.toBuilder().leader(leader).leaderEpoch(before.leaderEpoch() + 1).build();
@@ -181,6 +187,7 @@ final class PartitionTransitions {
                 .leaderEpoch(Math.min(after.leaderEpoch(), before.leaderEpoch() + 1))
                 .partitionEpoch(before.partitionEpoch() + 1)
                 .uncleanEpoch(Math.min(after.uncleanEpoch(), before.leaderEpoch() + 1))
+                .reopenedEpoch(Math.min(after.reopenedEpoch(), before.leaderEpoch() + 1))
                 .build();
     }
 

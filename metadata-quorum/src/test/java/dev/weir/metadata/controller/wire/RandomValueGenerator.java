@@ -155,6 +155,7 @@ final class RandomValueGenerator {
                 .partitionEpoch(random.nextInt(100))
                 .fsyncUnproven(random.nextBoolean())
                 .uncleanEpoch(random.nextInt(leaderEpoch + 1))
+                .reopenedEpoch(random.nextInt(leaderEpoch + 1))
                 .deleted((DeletionBoundary) value(DeletionBoundary.class))
                 .acknowledgedUncleanEpoch(random.nextInt(leaderEpoch + 1))
                 .build();
