@@ -5,6 +5,7 @@ import dev.weir.api.v1.ListQuarantineResponse;
 import dev.weir.api.v1.QuarantineEntry;
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.client.WeirClient;
+import dev.weir.log.quarantine.QuarantineEntry.Reason;
 
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -53,25 +54,44 @@ final class QuarantineCommand extends Subcommand.Group {
                 "",
                 "Examples:",
                 "  weir quarantine list",
+                "  weir quarantine list --all",
                 "  weir quarantine list --node 2 --output json"
             })
     static final class ListEntries extends ClientCommand {
         @Option(names = "--node", paramLabel = "NODE", description = "List only this node.")
         private int nodeId;
 
+        @Option(
+                names = "--all",
+                description =
+                        "Include records that are presumed uncommitted. A power loss can leave"
+                                + " them, and they are deleted after 7 days.")
+        private boolean isAll;
+
         @Override
         void run(WeirClient client) {
             var listing = client.admin().listQuarantine(nodeId);
+            var entries =
+                    listing.getEntriesList().stream()
+                            .filter(entry -> isAll || !isPresumedUncommitted(entry))
+                            .toList();
+            int hidden = listing.getEntriesCount() - entries.size();
             if (isJsonOutput()) {
                 out().println(
-                                json(listing.getEntriesList())
+                                json(entries)
+                                        .put("hiddenEntries", hidden)
                                         .put("omittedEntries", listing.getOmittedEntries())
                                         .put(
                                                 "unavailableNodes",
                                                 listing.getUnavailableNodesList()));
             } else {
-                table(listing.getEntriesList()).print(out());
-                if (listing.getEntriesCount() == 0) {
+                table(entries).print(out());
+                if (hidden > 0) {
+                    err().printf(
+                                    "note: %d log(s) with records that are presumed uncommitted"
+                                            + " need no action; --all lists them%n",
+                                    hidden);
+                } else if (entries.isEmpty()) {
                     err().println(
                                     "note: only the entries of topics that you may describe are"
                                             + " listed");
@@ -226,6 +246,10 @@ final class QuarantineCommand extends Subcommand.Group {
                 requireAllNodes(listing);
             }
         }
+    }
+
+    private static boolean isPresumedUncommitted(QuarantineEntry entry) {
+        return entry.getReason().equals(Reason.PRESUMED_UNCOMMITTED.label());
     }
 
     private static QuarantineEntry find(ListQuarantineResponse listing, String id) {

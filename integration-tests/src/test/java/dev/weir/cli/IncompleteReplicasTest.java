@@ -111,6 +111,36 @@ class IncompleteReplicasTest {
     }
 
     @Test
+    void recordThatTheFirstTwoReplicasLostIsKeptByTheThird() {
+        send(LAST + "x".repeat(JournalConfig.DEFAULT.maxEntryBytes()));
+        cutPower();
+        corruptLastRecord(1, lastSegment(1));
+        corruptLastRecord(2, lastSegment(2));
+        cluster.start(1);
+        cluster.start(2);
+        await().until(() -> state().isr().equals(List.of(1, 2)));
+        send("a record at the same offset");
+
+        cluster.start(3);
+
+        await().until(() -> state().isr().size() == 3);
+        var listing = run("quarantine list");
+        assertThat(listing.succeeded()).hasLineCount(1);
+        assertThat(listing.err()).contains("1 log(s)", "--all");
+        var all = run("quarantine list --all").succeeded();
+        assertThat(all).hasLineCount(2).containsPattern(" 3 +orders +0 +5 +6 .*presumed-uncomm");
+        var id = all.lines().toList().getLast().replaceFirst(" .*", "");
+        assertThat(run("quarantine export " + id).succeeded()).hasLineCount(1).contains(LAST);
+        assertThat(run("cluster health").out()).isNotEmpty().doesNotContain("QUARANTINED", "LOSS");
+        run("quarantine discard --yes " + id).succeeded();
+        assertThat(run("quarantine list --all").succeeded()).hasLineCount(1);
+    }
+
+    private CliRunResult run(String line) {
+        return CliRunResult.of(line + " --bootstrap 127.0.0.1:" + cluster.node(1).port());
+    }
+
+    @Test
     void wrongBitInTheOffsetOfTheLastBatchMovesNoRecord() {
         int position = sendAloneInSegment();
         cutPower();

@@ -9,6 +9,7 @@ import dev.weir.log.producer.ProducerOwner;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.producer.SequenceCheck;
+import dev.weir.log.quarantine.QuarantineEntry.Reason;
 import dev.weir.log.quarantine.ReplacedLog;
 import dev.weir.log.recovery.LogRecovery;
 import dev.weir.log.recovery.LogScrubber;
@@ -519,17 +520,18 @@ public final class PartitionLog implements AutoCloseable {
     /// @param nowMs the wall-clock time
     /// @return the new entry's directory
     /// @throws LogException.DiskFullException if they do not fit; the call may be repeated
-    public Path quarantineFrom(long offset, long nowMs) {
+    public Path quarantineFrom(long offset, Reason reason, long nowMs) {
         return directory
                 .quarantine()
-                .addTail(partition, segments(), offset, Optional.empty(), nowMs);
+                .addTail(partition, segments(), offset, reason, Optional.empty(), nowMs);
     }
 
     /// Like [#quarantineFrom], for a log that is about to be reset and copied again.
     public Path keepAsReplaced(long offset, ReplacedLog.Origin origin, long nowMs) {
         return directory
                 .quarantine()
-                .addTail(partition, segments(), offset, Optional.of(origin), nowMs);
+                .addTail(
+                        partition, segments(), offset, Reason.REPLACED, Optional.of(origin), nowMs);
     }
 
     /// Removes all records at and above `offset`. Durable on return; flushes that began earlier are

@@ -187,6 +187,7 @@ final class SimTransactionStorage {
                 state.elr(),
                 false,
                 0,
+                state.reopenedEpoch(),
                 state.deleted());
     }
 

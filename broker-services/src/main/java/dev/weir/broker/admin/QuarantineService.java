@@ -14,6 +14,7 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.log.LogException;
+import dev.weir.log.quarantine.QuarantineEntry.Reason;
 import dev.weir.log.quarantine.QuarantineReader;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.BrokerState;
@@ -24,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -124,7 +125,9 @@ public final class QuarantineService {
     }
 
     private QuarantineListing listLocally(RequestContext caller) {
-        var items = visibleItems(caller);
+        var items = new ArrayList<>(visibleItems(caller));
+        // The entries that need no attention are the first to be omitted.
+        items.sort(Comparator.comparing(it -> it.entry().reason() == Reason.PRESUMED_UNCOMMITTED));
         int count = Math.min(items.size(), QuarantineListing.MAX_ENTRIES);
         var entries = new ArrayList<QuarantineListing.Entry>();
         for (var item : items.subList(0, count)) {
@@ -145,7 +148,7 @@ public final class QuarantineService {
                 nodeId,
                 entry.partition(),
                 topicOf(item).orElse(""),
-                entry.reason().name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                entry.reason().label(),
                 entry.timeMs(),
                 reader.startOffset(),
                 reader.endOffset(),

@@ -216,6 +216,7 @@ public final class ReplicaAssignmentApplier {
                 state.elr(),
                 state.fsyncUnproven(),
                 state.uncleanEpoch(),
+                state.reopenedEpoch(),
                 state.deleted());
     }
 

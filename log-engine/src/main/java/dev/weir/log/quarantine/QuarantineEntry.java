@@ -5,6 +5,7 @@ import dev.weir.common.StableConstants;
 import dev.weir.common.TopicIdPartition;
 
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.OptionalLong;
 
 /// A directory with segments of one partition that are kept but not served.
@@ -20,6 +21,9 @@ public record QuarantineEntry(
     public enum Reason {
         /// A follower truncated or reset its log after an unclean election.
         TRUNCATED,
+        /// A follower gave up records that a restarted leader lacked, and that no replica knew to
+        /// be committed. Such an entry needs no attention, and expires.
+        PRESUMED_UNCOMMITTED,
         /// The log was too corrupt to open, a salvage replaced it, or the journal could not be
         /// replayed into it.
         DAMAGED,
@@ -30,6 +34,11 @@ public record QuarantineEntry(
         /// The cluster's metadata has no record of the replica.
         ORPHANED,
         /// `weir discard-history` moved the replica aside.
-        DISCARDED_HISTORY
+        DISCARDED_HISTORY;
+
+        /// Returns the name in directory names and in the API, such as `discarded-history`.
+        public String label() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
     }
 }

@@ -24,8 +24,7 @@ import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
 /// The quarantine of one data directory. Each entry is a directory named `<partition>.<milliseconds
-/// since the Unix epoch>.<reason>`, or a partition's directory in `discarded-*`. Nothing in it
-/// expires.
+/// since the Unix epoch>.<reason>`, or a partition's directory in `discarded-*`.
 ///
 /// Thread-safe. All methods block on disk I/O.
 public final class QuarantinedLogs {
@@ -33,7 +32,7 @@ public final class QuarantinedLogs {
     private static final String DISCARDED_PREFIX = "discarded-";
     private static final Pattern NAME =
             Pattern.compile(
-                    "([^.]+)\\.(\\d{1,18})\\.(truncated|damaged|removed|replaced|orphaned)");
+                    "([^.]+)\\.(\\d{1,18})\\.(truncated|presumed-uncommitted|damaged|removed|replaced|orphaned)");
 
     private final Disk disk;
     private final Path path;
@@ -88,7 +87,7 @@ public final class QuarantinedLogs {
         if (!name.matches()) {
             return Optional.empty();
         }
-        var reason = Reason.valueOf(name.group(3).toUpperCase(Locale.ROOT));
+        var reason = Reason.valueOf(name.group(3).toUpperCase(Locale.ROOT).replace('-', '_'));
         var timeMs = OptionalLong.of(Long.parseLong(name.group(2)));
         return TopicIdPartition.ofDirectoryName(name.group(1))
                 .map(partition -> new QuarantineEntry(partition, reason, directory, timeMs));
@@ -161,6 +160,7 @@ public final class QuarantinedLogs {
             TopicIdPartition partition,
             List<SegmentInfo> segments,
             long offset,
+            Reason reason,
             Optional<ReplacedLog.Origin> origin,
             long nowMs) {
         // The next start deletes a directory with this suffix.
@@ -169,7 +169,6 @@ public final class QuarantinedLogs {
         try {
             new LogTailCopier(disk, staging).copy(segments, offset);
             origin.ifPresent(it -> ReplacedLog.write(disk, staging, it));
-            var reason = origin.isPresent() ? Reason.REPLACED : Reason.TRUNCATED;
             return publish(staging, partition, reason, nowMs);
         } catch (LogException.DiskFullException | LogException.ResourcesExhaustedException e) {
             if (disk.exists(staging)) {
@@ -180,9 +179,24 @@ public final class QuarantinedLogs {
         }
     }
 
+    /// Gives an entry another reason and time. Durable on return.
+    ///
+    /// @return the entry's new directory, or empty if the entry no longer exists
+    public synchronized Optional<Path> reclassify(
+            QuarantineEntry entry, Reason reason, long nowMs) {
+        if (!disk.isDirectory(entry.directory())) {
+            return Optional.empty();
+        }
+        var target = publish(entry.directory(), entry.partition(), reason, nowMs);
+        if (known != null) {
+            known.remove(entry);
+        }
+        return Optional.of(target);
+    }
+
     private synchronized Path publish(
             Path source, TopicIdPartition partition, Reason reason, long nowMs) {
-        var target = unusedPath(partition, nowMs, "." + reason.name().toLowerCase(Locale.ROOT));
+        var target = unusedPath(partition, nowMs, "." + reason.label());
         disk.rename(source, target);
         if (known != null) {
             known.add(parse(target).orElseThrow());
@@ -260,9 +274,10 @@ public final class QuarantinedLogs {
     }
 
     /// Returns whether an operator must learn of an entry. That is true of all that still exist,
-    /// except for a [ReplacedLog] whose copy is making progress.
+    /// except for presumably uncommitted records and a [ReplacedLog] whose copy is making progress.
     public synchronized boolean needsAttention(QuarantineEntry entry) {
-        return disk.isDirectory(entry.directory())
+        return entry.reason() != Reason.PRESUMED_UNCOMMITTED
+                && disk.isDirectory(entry.directory())
                 && ReplacedLog.read(disk, entry).map(ReplacedLog::isOverdue).orElse(true);
     }
 

@@ -25,6 +25,7 @@ final class CommittedPartitionState {
     private List<Integer> elr = List.of();
     private boolean fsyncUnconfirmed;
     private int uncleanEpoch;
+    private int reopenedEpoch;
     private DeletionBoundary deletion = DeletionBoundary.NONE;
 
     /// The number of metadata images that changed the replicas or their registrations.
@@ -74,6 +75,10 @@ final class CommittedPartitionState {
     /// known to have all committed records.
     int uncleanEpoch() {
         return uncleanEpoch;
+    }
+
+    int reopenedEpoch() {
+        return reopenedEpoch;
     }
 
     DeletionBoundary deletion() {
@@ -141,6 +146,7 @@ final class CommittedPartitionState {
         leaderId = assignment.leaderId();
         leaderEpoch = assignment.leaderEpoch();
         uncleanEpoch = assignment.uncleanEpoch();
+        reopenedEpoch = assignment.reopenedEpoch();
         deletion = assignment.deletion();
         if (assignment.partitionEpoch() < partitionEpoch) {
             return false;

@@ -23,6 +23,9 @@ import java.util.Optional;
 /// @param uncleanEpoch the last leader epoch that began without a replica known to have all
 ///   committed records, or 0 if there was none; only committed records of earlier epochs may have
 ///   been lost
+/// @param reopenedEpoch the last leader epoch whose leader may have read its log from disk since it
+///   was last in sync, or 0 if there was none; that disk may have lost the last records of earlier
+///   epochs unnoticed
 /// @param deletion the boundary below which records were deleted on request; only increases
 public record PartitionAssignment(
         int leaderId,
@@ -34,6 +37,7 @@ public record PartitionAssignment(
         List<Integer> elr,
         boolean fsyncUnconfirmed,
         int uncleanEpoch,
+        int reopenedEpoch,
         DeletionBoundary deletion) {
 
     /// The leader id of an offline partition.

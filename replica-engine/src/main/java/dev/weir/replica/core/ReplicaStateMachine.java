@@ -136,6 +136,11 @@ public final class ReplicaStateMachine {
         return committed.uncleanEpoch();
     }
 
+    /// Returns [PartitionAssignment#reopenedEpoch] of the applied metadata.
+    public int reopenedEpoch() {
+        return committed.reopenedEpoch();
+    }
+
     /// Returns the epoch from which every leader is known to have had all committed records. A
     /// quorum recovery limits it like an unclean election, because the recovered ISR may be
     /// outdated.

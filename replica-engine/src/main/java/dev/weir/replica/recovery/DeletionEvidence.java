@@ -4,13 +4,18 @@ package dev.weir.replica.recovery;
 import java.util.Optional;
 
 /// A fact that shows that deleting some records of a replica loses nothing that is still needed.
-/// [RecordDisposer] quarantines the records for which it has none. Age and lack of disk space are
-/// not evidence.
+/// [RecordDisposer] quarantines the records for which it has none. Age and lack of disk space alone
+/// are not evidence.
 sealed interface DeletionEvidence {
 
     /// The records were never committed. They are above the replica's high watermark, and a leader
     /// lacks them although every leader since they were written had all committed records.
     record NeverCommitted(int recordEpoch, int uncleanEpoch) implements DeletionEvidence {}
+
+    /// A leader that had read its log from disk lacked the records, which were above the replica's
+    /// high watermark. They were never committed, unless every disk whose log was compared before
+    /// that leader committed anything had lost them too. Nobody has claimed them since.
+    record LogsCompared() implements DeletionEvidence {}
 
     /// The current leader has every committed record of the log, except those that retention or
     /// compaction removed, because no unclean epoch began after the log last matched a leader's.

@@ -3,6 +3,7 @@ package dev.weir.replica.recovery;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
+import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
@@ -18,6 +19,7 @@ import org.slf4j.LoggerFactory;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.TimeUnit;
 
 /// Decides whether the records that a replica gives up are deleted or quarantined, and does it (ADR
 /// 0044). It deletes only with [DeletionEvidence]. Otherwise the records are durably in quarantine
@@ -31,20 +33,64 @@ public final class RecordDisposer {
 
     private static final Logger LOG = LoggerFactory.getLogger(RecordDisposer.class);
 
+    /// How long records that are presumed uncommitted stay in quarantine.
+    static final long PRESUMED_UNCOMMITTED_RETENTION_MS = TimeUnit.DAYS.toMillis(7);
+
     private RecordDisposer() {}
 
     /// Truncates a follower's log where it diverges from the leader's.
     ///
+    /// Records from before `reopenedEpoch` are only presumed to be uncommitted, because that
+    /// leader's disk may have lost them unnoticed. They are kept until [#deleteExpired].
+    ///
+    /// @param reopenedEpoch see [dev.weir.replica.core.PartitionAssignment#reopenedEpoch]
     /// @return the new log end offset; see [PartitionLog#truncateTo]
     public static long truncate(
-            PartitionLog log, long offset, long highWatermark, int uncleanEpoch, long nowMs) {
+            PartitionLog log,
+            long offset,
+            long highWatermark,
+            int uncleanEpoch,
+            int reopenedEpoch,
+            long nowMs) {
         if (hasRecordsFrom(log, offset)) {
             int epoch = log.epochs().epochAt(offset).orElse(0);
             var evidence =
                     DeletionEvidence.forTruncation(offset, epoch, highWatermark, uncleanEpoch);
-            quarantineUnless(evidence, log, offset, nowMs);
+            if (evidence.isPresent() && epoch < reopenedEpoch) {
+                keepPresumedUncommitted(log, offset, nowMs);
+            } else {
+                quarantineUnless(evidence, log, offset, nowMs);
+            }
         }
         return log.truncateTo(offset);
+    }
+
+    /// Every power loss can leave such records, so a lack of space must not stop the follower.
+    private static void keepPresumedUncommitted(PartitionLog log, long offset, long nowMs) {
+        var records = describeFrom(log, offset);
+        try {
+            var entry = log.quarantineFrom(offset, Reason.PRESUMED_UNCOMMITTED, nowMs);
+            logPresumption(log.partition(), records, entry);
+        } catch (LogException.DiskFullException e) {
+            LOG.atWarn()
+                    .addKeyValue("partition", log.partition())
+                    .log(
+                            "Failed to keep a copy of {}, which are presumed uncommitted: {}",
+                            records,
+                            e.getMessage());
+            logDeletion(log.partition(), records, new DeletionEvidence.LogsCompared());
+        }
+    }
+
+    /// Deletes the entries that have been presumed uncommitted for 7 days. No other entry expires.
+    /// Call it only while the wall clock is trusted.
+    public static void deleteExpired(LogDirectory directory, long nowMs) {
+        for (var entry : directory.quarantine().list()) {
+            if (entry.reason() == Reason.PRESUMED_UNCOMMITTED
+                    && nowMs - entry.timeMs().orElse(nowMs) >= PRESUMED_UNCOMMITTED_RETENTION_MS) {
+                delete(directory, entry, new DeletionEvidence.LogsCompared());
+            }
+        }
     }
 
     /// Empties a follower's log and restarts it at the leader's log start offset; see
@@ -111,12 +157,17 @@ public final class RecordDisposer {
 
     private static void quarantineUnless(
             Optional<DeletionEvidence> evidence, PartitionLog log, long offset, long nowMs) {
-        var records = "offsets %d to %d".formatted(offset, log.logEndOffset() - 1);
+        var records = describeFrom(log, offset);
         if (evidence.isPresent()) {
             logDeletion(log.partition(), records, evidence.get());
         } else {
-            logQuarantine(log.partition(), records, log.quarantineFrom(offset, nowMs));
+            logQuarantine(
+                    log.partition(), records, log.quarantineFrom(offset, Reason.TRUNCATED, nowMs));
         }
+    }
+
+    private static String describeFrom(PartitionLog log, long offset) {
+        return "offsets %d to %d".formatted(offset, log.logEndOffset() - 1);
     }
 
     /// Removes a replica that the metadata no longer assigns to the directory. That metadata must
@@ -183,14 +234,38 @@ public final class RecordDisposer {
         }
     }
 
-    /// Decides on the corrupt logs of a partition once an in-sync replica has replaced them.
-    public static void onRefilled(LogDirectory directory, TopicIdPartition id, int uncleanEpoch) {
+    /// Decides on the corrupt logs of a partition once an in-sync replica has replaced them. A log
+    /// with records that the new one lacks is treated like a [truncated][#truncate] tail.
+    public static void onRefilled(
+            PartitionLog refilled, int uncleanEpoch, int reopenedEpoch, long nowMs) {
+        var directory = refilled.directory();
+        var id = refilled.partition();
         for (var log : directory.quarantine().pending(id)) {
-            DeletionEvidence.forReplacedLog(directory.reconciledEpoch(log.entry()), uncleanEpoch)
-                    .or(() -> ifEmpty(directory, log.entry()))
-                    .ifPresent(evidence -> delete(directory, log.entry(), evidence));
+            var entry = log.entry();
+            int epoch = directory.reconciledEpoch(entry);
+            var evidence = DeletionEvidence.forReplacedLog(epoch, uncleanEpoch);
+            if (evidence.isPresent()
+                    && epoch < reopenedEpoch
+                    && ifEmpty(directory, entry).isEmpty()
+                    && !contains(refilled, epoch, directory.reader(entry).endOffset())) {
+                directory
+                        .quarantine()
+                        .reclassify(entry, Reason.PRESUMED_UNCOMMITTED, nowMs)
+                        .ifPresent(kept -> logPresumption(id, "the corrupt log", kept));
+            } else {
+                evidence.or(() -> ifEmpty(directory, entry))
+                        .ifPresent(it -> delete(directory, entry, it));
+            }
         }
         directory.quarantine().markRefilled(id);
+    }
+
+    /// Returns whether a log has a leader epoch up to `endOffset`, exclusive.
+    private static boolean contains(PartitionLog log, int epoch, long endOffset) {
+        return log.epochs()
+                .endOffsetFor(epoch, log.logEndOffset())
+                .filter(end -> end.leaderEpoch() == epoch && end.endOffset() >= endOffset)
+                .isPresent();
     }
 
     /// Replaces a closed log with a salvaged one. A salvage may drop intact batches, so the
@@ -245,6 +320,16 @@ public final class RecordDisposer {
                 .addKeyValue("partition", id)
                 .addKeyValue("evidence", evidence)
                 .log("Deleting {}", records);
+    }
+
+    private static void logPresumption(TopicIdPartition id, String records, Path entry) {
+        LOG.atInfo()
+                .addKeyValue("partition", id)
+                .log(
+                        "Keeping {} in {} for 7 days; the records that the leader lacks are"
+                                + " presumed uncommitted",
+                        records,
+                        entry);
     }
 
     private static void logReplacement(TopicIdPartition id, Path entry) {

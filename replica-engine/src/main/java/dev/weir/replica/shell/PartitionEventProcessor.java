@@ -391,6 +391,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                             offset,
                             replica.view().highWatermark(),
                             replica.firstCompleteEpoch(),
+                            replica.reopenedEpoch(),
                             wallMs());
                 }
                 case ReplicaEffect.ResetTo(var reset) -> {

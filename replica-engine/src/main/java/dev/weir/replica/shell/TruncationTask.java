@@ -65,7 +65,8 @@ final class TruncationTask {
     }
 
     /// Starts truncating the log to `offset`; see [RecordDisposer#truncate].
-    void truncate(long offset, long highWatermark, int uncleanEpoch, long nowMs) {
+    void truncate(
+            long offset, long highWatermark, int uncleanEpoch, int reopenedEpoch, long nowMs) {
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
                 .log("Truncating the log from end offset {} to {}", log.logEndOffset(), offset);
@@ -73,7 +74,12 @@ final class TruncationTask {
                 () ->
                         new ReplicaEvent.Truncated(
                                 RecordDisposer.truncate(
-                                        log, offset, highWatermark, uncleanEpoch, nowMs)));
+                                        log,
+                                        offset,
+                                        highWatermark,
+                                        uncleanEpoch,
+                                        reopenedEpoch,
+                                        nowMs)));
     }
 
     /// Starts resetting the log to the leader's log start offset and state; see

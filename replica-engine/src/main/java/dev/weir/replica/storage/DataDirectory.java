@@ -32,6 +32,7 @@ import dev.weir.replica.JournalQueue;
 import dev.weir.replica.clock.ClockMonitor;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
+import dev.weir.replica.recovery.RecordDisposer;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 import dev.weir.replica.shell.PartitionExecutors;
@@ -637,7 +638,15 @@ public final class DataDirectory implements AutoCloseable {
         schedule(retentionCheckMs, "retention", partitions::clean);
         schedule(COMPACTION_LAG_CHECK_MS, "compaction lag check", partitions::checkCompactionLag);
         schedule(CLOCK_CHECKPOINT_MS, "clock checkpoint", this::writeClockCheckpoint);
-        schedule(STRAY_CHECK_MS, "stray partition deletion", partitions::removeStrays);
+        schedule(STRAY_CHECK_MS, "deletion of expired files", this::deleteExpired);
+    }
+
+    /// Removes the stray partitions and the quarantine entries that have expired.
+    void deleteExpired() {
+        partitions.removeStrays();
+        if (!failed.get() && clock.mayExpire()) {
+            RecordDisposer.deleteExpired(directory, clock.trustedWallMs());
+        }
     }
 
     private void checkFiles() {

@@ -140,7 +140,10 @@ final class QuarantineManager {
             runGuarded(
                     () ->
                             RecordDisposer.onRefilled(
-                                    directory, partition.id(), assignment.uncleanEpoch()));
+                                    partition.log(),
+                                    assignment.uncleanEpoch(),
+                                    assignment.reopenedEpoch(),
+                                    context.clocks().wallMs().getAsLong()));
         }
         partition.setRefilling(refilling.contains(partition.id()));
     }

@@ -17,6 +17,7 @@ public final class AssignmentBuilder {
     private List<Integer> elr = List.of();
     private boolean fsyncUnconfirmed;
     private int uncleanEpoch;
+    private int reopenedEpoch;
     private DeletionBoundary deletion = DeletionBoundary.NONE;
 
     private AssignmentBuilder(List<AssignedReplica> replicas) {
@@ -44,6 +45,7 @@ public final class AssignmentBuilder {
                 .elr(assignment.elr())
                 .fsyncUnconfirmed(assignment.fsyncUnconfirmed())
                 .uncleanEpoch(assignment.uncleanEpoch())
+                .reopenedEpoch(assignment.reopenedEpoch())
                 .deletion(assignment.deletion());
     }
 
@@ -83,6 +85,11 @@ public final class AssignmentBuilder {
         return this;
     }
 
+    public AssignmentBuilder reopenedEpoch(int reopenedEpoch) {
+        this.reopenedEpoch = reopenedEpoch;
+        return this;
+    }
+
     public AssignmentBuilder deletion(DeletionBoundary deletion) {
         this.deletion = deletion;
         return this;
@@ -99,6 +106,7 @@ public final class AssignmentBuilder {
                 elr,
                 fsyncUnconfirmed,
                 uncleanEpoch,
+                reopenedEpoch,
                 deletion);
     }
 }

@@ -54,7 +54,7 @@ class ReplicaValuesTest {
                 .isThrownBy(
                         () ->
                                 new PartitionAssignment(
-                                        -1, 1, 1, List.of(), 1, none, none, false, 0, deletion))
+                                        -1, 1, 1, List.of(), 1, none, none, false, 0, 0, deletion))
                 .withMessageContaining("non-empty replica list");
     }
 

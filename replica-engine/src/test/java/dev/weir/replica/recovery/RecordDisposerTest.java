@@ -82,7 +82,7 @@ class RecordDisposerTest {
     @CsvSource({"12, 12, 0, 30", "12, 5, 4, 30", "12, 5, 5, 12", "12, 13, 0, 12", "9, 5, 3, 9"})
     void truncationQuarantinesUnlessTheRecordsWereNeverCommitted(
             long offset, long highWatermark, int uncleanEpoch, long firstQuarantined) {
-        assertThat(RecordDisposer.truncate(log, offset, highWatermark, uncleanEpoch, 1))
+        assertThat(RecordDisposer.truncate(log, offset, highWatermark, uncleanEpoch, 0, 1))
                 .isEqualTo(offset);
 
         assertThat(quarantined(directory)).isEqualTo(from(firstQuarantined));
@@ -113,7 +113,7 @@ class RecordDisposerTest {
             var truncated = filled(files.open());
             crashing.crashAt(crashing.operations() + step);
             try {
-                RecordDisposer.truncate(truncated, 3, END, 5, 1);
+                RecordDisposer.truncate(truncated, 3, END, 5, 0, 1);
                 isComplete = true;
             } catch (SimulatedCrash _) {
                 // The checks below apply to every outcome.
@@ -216,15 +216,51 @@ class RecordDisposerTest {
     @Test
     void truncationWaitsForDiskSpace() {
         disk.limitTo(1);
-        assertThatThrownBy(() -> RecordDisposer.truncate(log, 3, END, 5, 1))
+        assertThatThrownBy(() -> RecordDisposer.truncate(log, 3, END, 5, 0, 1))
                 .isInstanceOf(LogException.DiskFullException.class);
         assertThat(log.logEndOffset()).isEqualTo(END);
         assertThat(directory.quarantine().list()).isEmpty();
 
         disk.limitTo(1 << 30);
-        RecordDisposer.truncate(log, 3, END, 5, 1);
+        RecordDisposer.truncate(log, 3, END, 5, 0, 1);
 
         assertThat(quarantined(directory)).isEqualTo(from(3));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"12, 4, 30", "12, 5, 12", "9, 3, 9"})
+    void truncationKeepsOnlyRecordsFromBeforeAReopenedEpochWithoutAFinding(
+            long offset, int reopenedEpoch, long firstQuarantined) {
+        RecordDisposer.truncate(log, offset, 5, 0, reopenedEpoch, 1);
+
+        assertThat(log.logEndOffset()).isEqualTo(offset);
+        var reopened = fixture.on(disk.crashed(CrashPolicy.none())).open();
+        assertThat(quarantined(reopened)).isEqualTo(from(firstQuarantined));
+        assertThat(reopened.quarantine().list()).noneMatch(reopened.quarantine()::needsAttention);
+    }
+
+    @Test
+    void onlyRecordsThatArePresumedUncommittedExpire() {
+        RecordDisposer.truncate(log, 20, 15, 0, 5, 1);
+        RecordDisposer.truncate(log, 18, 19, 0, 5, 1);
+
+        RecordDisposer.deleteExpired(directory, RecordDisposer.PRESUMED_UNCOMMITTED_RETENTION_MS);
+        assertThat(quarantined(directory)).containsExactlyInAnyOrderElementsOf(from(18));
+
+        RecordDisposer.deleteExpired(
+                directory, RecordDisposer.PRESUMED_UNCOMMITTED_RETENTION_MS + 1);
+        assertThat(quarantined(directory)).containsExactly(18L, 19L);
+    }
+
+    @Test
+    void recordsThatArePresumedUncommittedDoNotWaitForDiskSpace() {
+        long usedBytes = Long.MAX_VALUE - disk.usableBytes(DATA);
+        // The truncation itself needs a few bytes, but no batch fits.
+        disk.limitTo(usedBytes + 200);
+
+        assertThat(RecordDisposer.truncate(log, 3, 3, 0, 5, 1)).isEqualTo(3);
+
+        assertThat(directory.quarantine().list()).isEmpty();
     }
 
     @Test
@@ -234,7 +270,7 @@ class RecordDisposerTest {
             var segment = realLog.segments().get(1).file();
             var inode = Files.getAttribute(segment, "unix:ino");
 
-            RecordDisposer.truncate(realLog, 3, END, 5, 1);
+            RecordDisposer.truncate(realLog, 3, END, 5, 0, 1);
 
             var entry = real.quarantine().list().getFirst().directory();
             assertThat(Files.getAttribute(entry.resolve(segment.getFileName()), "unix:ino"))
@@ -273,17 +309,31 @@ class RecordDisposerTest {
         log.close();
         directory.quarantineLog(PARTITION, 1);
 
-        RecordDisposer.onRefilled(directory, PARTITION, uncleanEpoch);
+        RecordDisposer.onRefilled(LogFixture.log(directory), uncleanEpoch, 0, 1);
 
         assertThat(quarantined(directory)).isEqualTo(from(firstQuarantined));
         assertThat(directory.quarantine().pending()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 5, 30", "false, 4, 30", "false, 5, 0"})
+    void refillKeepsACorruptLogWithRecordsThatAReopenedLeaderLacks(
+            boolean isLeaderComplete, int reopenedEpoch, long firstQuarantined) {
+        log.close();
+        directory.quarantineLog(PARTITION, 1);
+        var refilled = isLeaderComplete ? filled(directory) : LogFixture.log(directory);
+
+        RecordDisposer.onRefilled(refilled, 0, reopenedEpoch, 1);
+
+        assertThat(quarantined(directory)).isEqualTo(from(firstQuarantined));
+        assertThat(directory.quarantine().list()).noneMatch(directory.quarantine()::needsAttention);
     }
 
     @Test
     void topicDeletionEmptiesTheQuarantineExceptForOrphans() {
         log.close();
         RecordDisposer.removeOrphan(directory, PARTITION, 1);
-        RecordDisposer.truncate(filled(directory), 3, END, 5, 1);
+        RecordDisposer.truncate(filled(directory), 3, END, 5, 0, 1);
 
         RecordDisposer.removeReplica(directory, PARTITION, OptionalInt.empty(), 1);
 

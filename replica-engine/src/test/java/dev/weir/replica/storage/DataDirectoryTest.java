@@ -738,6 +738,27 @@ class DataDirectoryTest {
     }
 
     @Test
+    void presumedUncommittedRecordsExpireOnlyByATrustedClock() throws IOException {
+        format();
+        var entry = path().resolve(id(0).directoryName() + ".0.presumed-uncommitted");
+        Files.createDirectory(entry);
+        var monotonicMs = new long[1];
+        var wallMs = new long[1];
+        var clocks = new Clocks(() -> monotonicMs[0] * 1_000_000, () -> wallMs[0]);
+        try (var directory = open(disk, path(), BOOT, clocks)) {
+            directory.deleteExpired();
+            wallMs[0] = TimeUnit.DAYS.toMillis(7);
+            directory.deleteExpired();
+            assertThat(entry).as("after a jump of the wall clock").exists();
+
+            monotonicMs[0] = wallMs[0];
+            directory.deleteExpired();
+
+            assertThat(entry).doesNotExist();
+        }
+    }
+
+    @Test
     void originFollowsLeaderChanges() {
         writeTwoPartitions();
         try (var directory = open()) {
