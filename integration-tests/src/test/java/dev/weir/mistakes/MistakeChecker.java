@@ -168,14 +168,20 @@ final class MistakeChecker {
 
     /// The evidence of a missing record is a copy on a node that has joined, a deleted journal that
     /// had it, or a forced repair of its partition. A copy of a transactional record is none,
-    /// because without its marker it does not show that it was committed.
+    /// because without its marker it does not show that it was committed. Neither is a copy that is
+    /// presumed uncommitted, which no node can tell from one that really is.
     private List<String> falseHealth() {
         var missing = unreadable();
         if (missing.isEmpty()) {
             return List.of();
         }
         var stored = new HashSet<String>();
-        cluster.ready().forEach(machine -> stored.addAll(StoredRecords.below(machine.dataDir())));
+        for (var machine : cluster.ready()) {
+            stored.addAll(
+                    StoredRecords.below(
+                            machine.dataDir(),
+                            directory -> !directory.toString().endsWith(".presumed-uncommitted")));
+        }
         missing.removeIf(
                 id -> {
                     var partition = workload.expected().get(id);

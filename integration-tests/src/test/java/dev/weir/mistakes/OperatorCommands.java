@@ -47,7 +47,7 @@ final class OperatorCommands {
     /// may lack the marker of a committed transaction, so uncommitted records are included.
     Set<String> exportQuarantine(Machine machine) {
         var ids = new HashSet<String>();
-        var listing = query(machine, "quarantine list --output json --node " + machine.id());
+        var listing = query(machine, "quarantine list --all --output json --node " + machine.id());
         if (listing.exitCode() != 0) {
             return ids;
         }

@@ -25,7 +25,7 @@ import java.util.stream.LongStream;
 @Isolated
 class OperatorMistakesTest {
     /// Seeds that have found faults, or that use each of the [TimelineRemedies].
-    private static final String FIXED_SEEDS = "14,25,44,49,55,60,62,67,68,76,167,244,298,374";
+    private static final String FIXED_SEEDS = "14,25,44,49,55,60,62,67,68,76,167,244,298,374,1083";
 
     @Test
     @Timeout(value = 12, unit = TimeUnit.HOURS)

@@ -13,6 +13,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.record.PartitionState;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -46,17 +47,11 @@ final class MistakeChecker {
     private final MistakeCluster cluster;
     private final MistakeWorkload workload;
     private final MistakeLedger ledger;
-    private final MistakeExemptions exemptions;
 
-    MistakeChecker(
-            MistakeCluster cluster,
-            MistakeWorkload workload,
-            MistakeLedger ledger,
-            MistakeExemptions exemptions) {
+    MistakeChecker(MistakeCluster cluster, MistakeWorkload workload, MistakeLedger ledger) {
         this.cluster = cluster;
         this.workload = workload;
         this.ledger = ledger;
-        this.exemptions = exemptions;
     }
 
     /// @throws InvariantViolation if a violation persists
@@ -82,9 +77,7 @@ final class MistakeChecker {
     }
 
     private Set<String> expected() {
-        var values = new TreeSet<>(workload.expected().keySet());
-        values.removeIf(exemptions::mayBeLost);
-        return values;
+        return new TreeSet<>(workload.expected().keySet());
     }
 
     private Optional<InvariantViolation> firstViolation() {
@@ -110,11 +103,7 @@ final class MistakeChecker {
     }
 
     private Optional<InvariantViolation> needsOperator(Set<String> unreadable) {
-        var required =
-                unreadable.stream()
-                        .filter(_ -> ledger.mustBeReadable())
-                        .filter(value -> !exemptions.mayNeedOperator(value))
-                        .toList();
+        var required = unreadable.stream().filter(ledger::mustBeReadable).toList();
         return violation("NEEDS_OPERATOR", "not readable", required);
     }
 
@@ -144,7 +133,8 @@ final class MistakeChecker {
     }
 
     /// The evidence of a missing record is a copy on a node that has joined, a deleted journal that
-    /// had it, or a forced repair of its partition.
+    /// had it, or a forced repair of its partition. A copy that is presumed uncommitted is none,
+    /// because no node can tell it from one that really is.
     private Optional<InvariantViolation> falseHealth(Set<String> missing) {
         if (missing.isEmpty() || !isHealthy()) {
             return Optional.empty();
@@ -152,9 +142,14 @@ final class MistakeChecker {
         var stored = new HashSet<String>();
         cluster.image().brokers().all().stream()
                 .flatMap(broker -> cluster.registered(cluster.image(), broker.nodeId()).stream())
-                .forEach(process -> stored.addAll(StoredRecords.on(process.machine().disk())));
+                .map(process -> process.machine().disk())
+                .forEach(disk -> stored.addAll(StoredRecords.on(disk, MistakeChecker::isEvidence)));
         missing.removeIf(value -> !stored.contains(value) && !ledger.isKnownLoss(value));
         return violation("FALSE_HEALTH", "healthy despite evidence of missing records", missing);
+    }
+
+    private static boolean isEvidence(Path segment) {
+        return !segment.toString().contains(".presumed-uncommitted/");
     }
 
     /// Asks the real [HealthEvaluator] on the controller's node.

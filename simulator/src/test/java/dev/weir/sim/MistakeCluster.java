@@ -20,7 +20,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 
 /// The machines and the metadata quorum of a [MistakeSimulation]. Its methods that wait run the
 /// simulation's events, and must not be called from one.
@@ -43,7 +42,6 @@ final class MistakeCluster {
 
     private final Set<Integer> lagging = new HashSet<>();
     private long skippedMs;
-    private Consumer<MistakeProcess> onLogsOpened = _ -> {};
 
     MistakeCluster(SimulationEngine engine, MistakePlan plan, MistakeCounters counters) {
         this.engine = engine;
@@ -187,15 +185,6 @@ final class MistakeCluster {
 
     void endLag() {
         lagging.clear();
-    }
-
-    /// Sets the listener that receives each process after it has applied its first image.
-    void setOnLogsOpened(Consumer<MistakeProcess> listener) {
-        onLogsOpened = listener;
-    }
-
-    void onLogsOpened(MistakeProcess process) {
-        onLogsOpened.accept(process);
     }
 
     /// Breaks the connections of a process that has ended.

@@ -27,6 +27,10 @@ final class MistakeLedger {
 
     private final Set<TopicIdPartition> knownLossPartitions = new HashSet<>();
     private final Set<String> knownLossRecords = new HashSet<>();
+
+    /// The partitions that relied on a damaged node while another replica was out of sync.
+    private final Set<TopicIdPartition> notRedundant = new HashSet<>();
+
     private Set<String> lastDestroyed = Set.of();
     private boolean hasDamagedCopy;
     private boolean isInSync;
@@ -55,6 +59,18 @@ final class MistakeLedger {
     void crash(List<MistakeMachine> machines, Runnable action) {
         var _ = loseCopies(machines.stream().filter(unrecovered::contains).toList(), action);
         checkUnlinkedFiles();
+    }
+
+    /// Records a power cut, which can tear the tail of the only intact member of a partition.
+    void onPowerCut() {
+        cluster.partitions()
+                .forEach(
+                        (id, state) -> {
+                            if (damagedNodes.stream().anyMatch(state::isInIsrOrElr)
+                                    && !state.replicas().stream().allMatch(state::isInIsrOrElr)) {
+                                notRedundant.add(id);
+                            }
+                        });
     }
 
     void onStarted(MistakeMachine machine) {
@@ -146,9 +162,14 @@ final class MistakeLedger {
         return destroyed.contains(value);
     }
 
-    /// Returns whether all records must become readable without an operator. That holds without any
-    /// damage, and with damage to one of three voters that had all replicas in sync.
-    boolean mustBeReadable() {
+    /// Returns whether a record must become readable without an operator. That holds without any
+    /// damage, and with damage to one of three voters that had all replicas in sync. Damage can
+    /// remain unnoticed until a restart, so they must also have been in sync at later power cuts.
+    boolean mustBeReadable(String value) {
+        return isDamageTolerable() && !notRedundant.contains(workload.expected().get(value));
+    }
+
+    private boolean isDamageTolerable() {
         var plan = cluster.plan();
         boolean isRedundant =
                 plan.nodeCount() == 3 && plan.voterCount() == 3 && plan.replicationFactor() == 3;
@@ -159,6 +180,6 @@ final class MistakeLedger {
         counters.seedsWithDamagedCopy += hasDamagedCopy ? 1 : 0;
         counters.seedsWithDestroyedRecord += destroyed.isEmpty() ? 0 : 1;
         counters.seedsReadableDespiteDamage +=
-                (mustBeReadable() && !damagedNodes.isEmpty()) ? 1 : 0;
+                (isDamageTolerable() && !damagedNodes.isEmpty()) ? 1 : 0;
     }
 }

@@ -272,11 +272,7 @@ final class MistakeProcess implements SimulationEngine.Process, ReplicaControlle
     }
 
     private void onApplied(ClusterImage image) {
-        boolean isFirst = applied.offset() == 0;
         applied = image;
-        if (isFirst) {
-            cluster.onLogsOpened(this);
-        }
         monitor.onImage(image);
         checkFaults();
         post(new LifecycleEvent.ImageApplied(image));

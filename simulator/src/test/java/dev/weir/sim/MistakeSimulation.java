@@ -3,7 +3,6 @@ package dev.weir.sim;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.journal.JournalFile;
-import dev.weir.log.segment.SegmentFileNames;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,7 +25,6 @@ final class MistakeSimulation {
     private final MistakeWorkload workload;
     private final MistakeOperator operator;
     private final MistakeLedger ledger;
-    private final MistakeExemptions exemptions;
 
     /// The snapshots of all machines: one from before the topics, and one from before each step.
     private final List<List<MistakeMachine.Copy>> copies = new ArrayList<>();
@@ -38,8 +36,6 @@ final class MistakeSimulation {
         workload = new MistakeWorkload(cluster);
         operator = new MistakeOperator(cluster);
         ledger = new MistakeLedger(cluster, workload, operator);
-        exemptions = new MistakeExemptions(cluster, workload);
-        cluster.setOnLogsOpened(exemptions::onLogsOpened);
     }
 
     /// Runs a seed to its end or to the first invariant violation.
@@ -86,7 +82,7 @@ final class MistakeSimulation {
         cluster.endLag();
         startAll();
         write();
-        var checker = new MistakeChecker(cluster, workload, ledger, exemptions);
+        var checker = new MistakeChecker(cluster, workload, ledger);
         checker.check();
         ledger.addTo(counters);
         counters.healthySeeds += checker.isHealthy() ? 1 : 0;
@@ -158,6 +154,9 @@ final class MistakeSimulation {
                 () ->
                         machines.forEach(
                                 isPowerCut ? MistakeMachine::cutPower : MistakeMachine::crash));
+        if (isPowerCut) {
+            ledger.onPowerCut();
+        }
     }
 
     /// Cuts the power, in half of the cases while records are being written.
@@ -200,7 +199,6 @@ final class MistakeSimulation {
         ledger.damage(
                 machines,
                 () -> machines.forEach(it -> it.restore(copies.get(number).get(it.id() - 1))));
-        machines.forEach(exemptions::onUntraceableDamage);
     }
 
     /// Runs second processes from copies of the nodes' disks for a while, and then deletes them.
@@ -228,9 +226,6 @@ final class MistakeSimulation {
                 (machine, file) -> {
                     MistakeFileDamage.delete(machine.disk(), file, engine);
                     deleted.add(file);
-                    if (file.toString().endsWith(SegmentFileNames.LOG)) {
-                        exemptions.onUntraceableDamage(machine);
-                    }
                 });
         if (!keepsRunning
                 && deleted.size() == machines.size()
@@ -259,18 +254,10 @@ final class MistakeSimulation {
                             machine.storeMetadata(null);
                         } else {
                             MistakeFileDamage.choose(machine.disk(), engine)
-                                    .ifPresent(file -> damageFile(machine, file, damage));
+                                    .ifPresent(file -> damage.accept(machine, file));
                         }
                     }
                 });
-    }
-
-    private void damageFile(
-            MistakeMachine machine, Path file, BiConsumer<MistakeMachine, Path> damage) {
-        damage.accept(machine, file);
-        if (file.toString().endsWith(SegmentFileNames.SIDECAR)) {
-            exemptions.onUntraceableDamage(machine);
-        }
     }
 
     /// Deletes keys, and writes until the leader has removed their tombstones. It keeps them while

@@ -76,6 +76,14 @@ class SimulatorTest {
         assertInvariantsHold(SimulationScenario.MISTAKES, 15);
     }
 
+    /// In these seeds, the last copy of an acknowledged record is presumed uncommitted. In seed
+    /// 7375, it is in a log that cannot be opened.
+    @ParameterizedTest
+    @ValueSource(longs = {1252, 5249, 7375})
+    void operatorMistakesDestroyNoLastCopyInRegressionSeeds(long seed) {
+        assertThat(SimulationScenario.MISTAKES.run(seed, false).violation()).isNull();
+    }
+
     /// In seed 2034, a voter whose history was discarded had recovered in a later term than the
     /// kept history reaches. In the other seeds, a stale voter in a quorum of five relied on a
     /// restored voter that had not yet been found stale.

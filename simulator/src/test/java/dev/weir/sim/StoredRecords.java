@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
@@ -45,9 +46,14 @@ final class StoredRecords {
     /// Returns the records of all segments of a data directory, including quarantined ones, and
     /// those that the journal can restore to them.
     static Set<String> on(Disk disk) {
+        return on(disk, _ -> true);
+    }
+
+    /// Like [#on(Disk)], for the segment files that `isIncluded` accepts.
+    static Set<String> on(Disk disk, Predicate<Path> isIncluded) {
         var segments = new HashMap<Path, byte[]>();
         for (var file : files(disk, MistakeMachine.DATA)) {
-            if (file.toString().endsWith(SegmentFileNames.LOG)) {
+            if (file.toString().endsWith(SegmentFileNames.LOG) && isIncluded.test(file)) {
                 segments.put(file, readSegment(disk, file));
             }
         }
