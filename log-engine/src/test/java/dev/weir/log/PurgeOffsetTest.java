@@ -65,6 +65,20 @@ class PurgeOffsetTest {
     }
 
     @Test
+    void truncationWithinTheCompactedRangeRaisesThePurgeOffsetAboveTheEnd() {
+        fill();
+        keyed.compact(10_000);
+        long endOffset = keyed.log.logEndOffset();
+        fill();
+
+        var _ = keyed.log.truncateTo(endOffset);
+        assertThat(keyed.log.purgeOffset()).isZero();
+
+        var _ = keyed.log.truncateTo(1);
+        assertThat(afterPowerLoss().purgeOffset()).isGreaterThan(1);
+    }
+
+    @Test
     void copyKeepsTheLeadersPurgeOffsetAfterAPowerLoss() {
         keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 500);
         assertThat(afterPowerLoss().purgeOffset()).isEqualTo(500);
