@@ -36,6 +36,7 @@ final class MistakeCluster {
     private final MistakePlan plan;
     private final MistakeCounters counters;
     private final MistakeQuorum quorum;
+    private final MistakeCoordinator coordinator;
 
     /// The machines in the order of their node ids, and then the clones.
     private final List<MistakeMachine> machines = new ArrayList<>();
@@ -48,6 +49,7 @@ final class MistakeCluster {
         this.plan = plan;
         this.counters = counters;
         quorum = new MistakeQuorum(this, MistakePlan.ids(plan.voterCount()));
+        coordinator = new MistakeCoordinator(this);
         for (int id = 1; id <= plan.nodeCount(); id++) {
             machines.add(new MistakeMachine(this, id, false));
         }
@@ -67,6 +69,10 @@ final class MistakeCluster {
 
     MistakeQuorum quorum() {
         return quorum;
+    }
+
+    MistakeCoordinator coordinator() {
+        return coordinator;
     }
 
     /// Returns the last committed image.

@@ -7,19 +7,27 @@ import java.util.List;
 /// Counts the events in a run of [MistakeSimulation].
 final class MistakeCounters extends SimulationCounters {
     long acknowledged;
+    long commits;
+    long aborts;
     long interruptedWrites;
     long seedsWithDamagedCopy;
     long seedsWithDestroyedRecord;
     long seedsReadableDespiteDamage;
     long seedsWithQuarantine;
+    long seedsWithCompactedCommit;
     long healthySeeds;
     long rollbacks;
+    long haltedVoters;
+    long rollbackRecoveries;
     long newFormations;
+    long joinedFormations;
     long refusedMetadata;
     long quorumRecoveries;
+    long supersededVoters;
     long joinedClones;
     long rejectedClones;
     long tombstoneRemovals;
+    long markerRemovals;
     long uncleanElections;
     long salvages;
     long backups;
@@ -34,6 +42,9 @@ final class MistakeCounters extends SimulationCounters {
         requireNonZero(missing, "healthy cluster", healthySeeds);
         requireNonZero(missing, "unclean election", uncleanElections);
         requireNonZero(missing, "backup", backups);
+        requireNonZero(missing, "committed transaction", commits);
+        requireNonZero(missing, "aborted transaction", aborts);
+        requireNonZero(missing, "rollback of the metadata", rollbacks);
         return missing;
     }
 }

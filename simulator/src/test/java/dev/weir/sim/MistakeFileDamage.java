@@ -52,6 +52,14 @@ final class MistakeFileDamage {
         disk.syncDirectory(Objects.requireNonNull(file.getParent()));
     }
 
+    /// Deletes a file, or a directory with its contents.
+    static void deleteTree(Disk disk, Path path) {
+        if (disk.isDirectory(path)) {
+            disk.list(path).forEach(entry -> deleteTree(disk, entry));
+        }
+        disk.delete(path);
+    }
+
     /// Flips one bit, most often among the last bytes that were written.
     static void corrupt(Disk disk, Path path, SimulationEngine engine) {
         var bytes = StoredRecords.read(disk, path);

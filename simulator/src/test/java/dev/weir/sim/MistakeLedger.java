@@ -8,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 
 /// Records what the steps of a [MistakeSimulation] have destroyed themselves, so that the checks
 /// blame Weir only for the rest.
@@ -107,18 +108,22 @@ final class MistakeLedger {
 
     /// Reduces `values` to the records without any copy, and records them.
     private void markDestroyed(Set<String> values) {
-        removeExportable(values);
+        removeCopies(values, machine -> StoredRecords.on(machine.disk()));
         if (destroyed.addAll(values)) {
             cluster.trace("the step has destroyed the last copy of " + new TreeSet<>(values));
         }
     }
 
-    /// Removes the records that have a copy in the backup or anywhere in a data directory.
+    /// Removes the records that the operator has a copy of, or can export from a node.
     void removeExportable(Set<String> values) {
-        values.removeIf(operator::isInBackup);
+        removeCopies(values, ExportableRecords::on);
+    }
+
+    private void removeCopies(Set<String> values, Function<MistakeMachine, Set<String>> copies) {
+        values.removeIf(operator::hasCopy);
         for (var machine : cluster.machines()) {
             if (!values.isEmpty()) {
-                values.removeAll(StoredRecords.on(machine.disk()));
+                values.removeAll(copies.apply(machine));
             }
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.sim;
 
+import dev.weir.common.TimelineRelation;
 import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
@@ -26,13 +27,15 @@ final class MistakeMachine {
     private SimulatedDisk disk = emptyDisk();
     private @Nullable ClusterImage metadata;
     private boolean isMetadataRestored;
+    private boolean hasRollbackMarker;
+    private @Nullable TimelineRelation mismatch;
     private int boot;
     private @Nullable MistakeProcess process;
 
     /// A snapshot of a machine's volume.
     ///
     /// @param metadata the contents of a voter's metadata log
-    record Copy(SimulatedDisk disk, @Nullable ClusterImage metadata) {}
+    record Copy(SimulatedDisk disk, @Nullable ClusterImage metadata, boolean hasRollbackMarker) {}
 
     /// @param isClone whether another machine has the same node id
     MistakeMachine(MistakeCluster cluster, int id, boolean isClone) {
@@ -82,6 +85,30 @@ final class MistakeMachine {
     void storeMetadata(@Nullable ClusterImage image) {
         metadata = image;
         isMetadataRestored = false;
+        hasRollbackMarker = false;
+    }
+
+    /// Returns whether the metadata directory has the file `rolled-back`.
+    boolean hasRollbackMarker() {
+        return hasRollbackMarker;
+    }
+
+    /// Models `RollbackHalter`. The node does not start again until its metadata is replaced.
+    void haltAfterRollback() {
+        hasRollbackMarker = true;
+        mismatch = TimelineRelation.DIVERGED;
+        process().ifPresent(it -> it.halt("observers have proved a rollback"));
+    }
+
+    /// Records why the latest process does not use the cluster's metadata.
+    ///
+    /// @param relation `DIVERGED`, `OTHER_FORMATION`, or `null` if it does use it
+    void report(@Nullable TimelineRelation relation) {
+        mismatch = relation;
+    }
+
+    boolean reports(TimelineRelation relation) {
+        return mismatch == relation;
     }
 
     Optional<MistakeProcess> process() {
@@ -102,7 +129,13 @@ final class MistakeMachine {
         if (process != null) {
             return;
         }
+        if (hasRollbackMarker) {
+            cluster.trace(this + " fails to start: its metadata was rolled back");
+            mismatch = TimelineRelation.DIVERGED;
+            return;
+        }
         cluster.trace(this + " starts");
+        mismatch = null;
         try {
             if (LogDirectoryIdentity.read(disk, DATA)
                     instanceof LogDirectoryIdentity.ReadOutcome.Missing) {
@@ -154,7 +187,7 @@ final class MistakeMachine {
     }
 
     Copy copy() {
-        return new Copy(disk.crashed(CrashPolicy.all()), metadata);
+        return new Copy(disk.crashed(CrashPolicy.all()), metadata, hasRollbackMarker);
     }
 
     /// Replaces the volume of a stopped machine.
@@ -163,11 +196,12 @@ final class MistakeMachine {
         disk = copy.disk().restarted();
         metadata = copy.metadata();
         isMetadataRestored = true;
+        hasRollbackMarker = copy.hasRollbackMarker();
     }
 
     /// Empties the volume of a stopped machine.
     void wipe() {
-        restore(new Copy(emptyDisk(), null));
+        restore(new Copy(emptyDisk(), null, false));
     }
 
     @Override

@@ -2,6 +2,7 @@
 package dev.weir.sim;
 
 import static dev.weir.sim.Mutation.inController;
+import static dev.weir.sim.Mutation.inLog;
 import static dev.weir.sim.Mutation.inReplica;
 
 import java.util.List;
@@ -22,7 +23,7 @@ final class MistakeMutations {
                                     REPLICA + "recovery/DeletionEvidence.java",
                                     "offset >= highWatermark && recordEpoch >= uncleanEpoch",
                                     "true")
-                            .withLikelySeed(2),
+                            .withLikelySeed(15),
                     // One state of the metadata must descend from another (ADR 0045).
                     new Mutation(
                                     "a timeline descends from every position on an earlier one",
@@ -30,14 +31,21 @@ final class MistakeMutations {
                                     "server-common/src/main/java/dev/weir/common/TimelineHistory.java",
                                     "position.offset() <= timelines.get(i + 1).branchOffset()",
                                     "true")
-                            .withLikelySeed(33),
+                            .withLikelySeed(111),
                     new Mutation(
                                     "a stray partition is deleted under any metadata",
                                     "LAST_COPY_DESTROYED FALSE_HEALTH",
                                     REPLICA + "storage/StrayPartitionTracker.java",
                                     "origin.isEmpty() || origin.get().orphans().contains(id)",
                                     "false")
-                            .withLikelySeed(26),
+                            .withLikelySeed(6),
+                    inController(
+                                    "a restored voter assigns leader epochs a second time",
+                                    "LAST_COPY_DESTROYED REPLICAS_DIFFER FALSE_HEALTH",
+                                    "EpochSkip",
+                                    "state.leaderEpoch() + epochs",
+                                    "state.leaderEpoch()")
+                            .withLikelySeed(15),
                     // Logs are compared before an incomplete replica leads (ADR 0046).
                     inController(
                                     "a replica that has lost its journal counts as complete",
@@ -45,14 +53,28 @@ final class MistakeMutations {
                                     "RegisterBrokerDecider",
                                     "if (possiblyIncomplete.contains(directory))",
                                     "if (false)")
-                            .withLikelySeed(230),
+                            .withLikelySeed(178),
                     inReplica(
                                     "a log that has missed a removed tombstone is continued",
                                     "REPLICAS_DIFFER",
                                     "RecopyPolicy",
                                     "open.purgeOffset() != leaderPurgeOffset",
                                     "false")
-                            .withLikelySeed(39));
+                            .withLikelySeed(15),
+                    inLog(
+                                    "a log is continued after a truncation of its compacted range",
+                                    "REPLICAS_DIFFER",
+                                    "compaction/CompactionCheckpoint",
+                                    "if (endOffset < state.cleanedEndOffset())",
+                                    "if (false)")
+                            .withLikelySeed(15),
+                    inLog(
+                                    "a marker is removed although the next one has another outcome",
+                                    "REPLICAS_DIFFER ABORTED_RECORD_SERVED NEEDS_OPERATOR",
+                                    "compaction/RedundantMarkers",
+                                    "previous.isCommit() == marker.isCommit()",
+                                    "true")
+                            .withLikelySeed(5));
 
     private MistakeMutations() {}
 }

@@ -13,6 +13,7 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.ReplicaSalvage;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,6 +45,9 @@ final class MistakeOperator {
     /// The values in the backup, by topic id.
     private final Map<UUID, Set<String>> backup = new HashMap<>();
 
+    /// The values in the replicas that were moved out of their data directories.
+    private final Set<String> movedAside = new HashSet<>();
+
     private Optional<TimelinePosition> backupPosition = Optional.empty();
 
     MistakeOperator(MistakeCluster cluster) {
@@ -67,20 +71,51 @@ final class MistakeOperator {
         }
     }
 
-    boolean isInBackup(String value) {
-        return backup.values().stream().anyMatch(values -> values.contains(value));
+    /// Returns whether a record is in the backup, or in a replica that was moved aside.
+    boolean hasCopy(String value) {
+        return movedAside.contains(value)
+                || backup.values().stream().anyMatch(values -> values.contains(value));
+    }
+
+    /// Moves a replica's directory out of the data directory of a stopped machine.
+    void moveAside(MistakeMachine machine, Path directory) {
+        cluster.trace(machine + " moves " + directory + " aside");
+        var disk = machine.disk();
+        movedAside.addAll(StoredRecords.inSegments(disk, directory));
+        MistakeFileDamage.deleteTree(disk, directory);
+        disk.syncDirectory(MistakeMachine.DATA);
     }
 
     /// Models `weir recover-quorum --execute`, and returns whether it has changed the quorum.
-    boolean recoverQuorum(MistakeMachine survivor) {
+    ///
+    /// @param isAfterRollback whether `--after-rollback` is given, which the marker implies
+    boolean recoverQuorum(MistakeMachine survivor, boolean isAfterRollback) {
+        boolean isRolledBack = isAfterRollback || survivor.hasRollbackMarker();
+        boolean isSoleVoter = cluster.quorum().voterIds().equals(List.of(survivor.id()));
         var last = survivor.metadata().orElse(null);
-        if (last == null || cluster.quorum().voterIds().equals(List.of(survivor.id()))) {
+        if (last == null || (isSoleVoter && !isRolledBack)) {
             return false;
         }
         cluster.counters().quorumRecoveries++;
-        survivor.storeMetadata(RecoveredImage.of(last, cluster.uuid()));
+        cluster.counters().rollbackRecoveries += isRolledBack ? 1 : 0;
+        cluster.trace(
+                survivor + " recovers the quorum" + (isRolledBack ? " after a rollback" : ""));
+        survivor.storeMetadata(
+                isRolledBack
+                        ? RecoveredImage.afterRollback(last, cluster.uuid())
+                        : RecoveredImage.of(last, cluster.uuid()));
         cluster.quorum().setVoters(List.of(survivor.id()));
         return true;
+    }
+
+    /// Models `weir cluster voters` with the original voters, which needs them all to have joined.
+    void restoreVoters() {
+        var ids = MistakePlan.ids(cluster.plan().voterCount());
+        if (cluster.await(
+                STEP_TIMEOUT_MS,
+                () -> cluster.machines(ids).stream().allMatch(MistakeMachine::isReady))) {
+            cluster.quorum().setVoters(ids);
+        }
     }
 
     /// Runs an unclean election or a salvage in the states in which `weir explain` mentions them,

@@ -6,6 +6,7 @@ import static dev.weir.sim.MistakePlan.Kind.CORRUPT_FILE;
 import static dev.weir.sim.MistakePlan.Kind.CRASH;
 import static dev.weir.sim.MistakePlan.Kind.CUT_POWER;
 import static dev.weir.sim.MistakePlan.Kind.DELETE_FILE;
+import static dev.weir.sim.MistakePlan.Kind.EXPIRE_TOMBSTONES;
 import static dev.weir.sim.MistakePlan.Kind.FOLLOW_ADVICE;
 import static dev.weir.sim.MistakePlan.Kind.FORM_AGAIN;
 import static dev.weir.sim.MistakePlan.Kind.LAG;
@@ -52,10 +53,12 @@ record MistakePlan(int nodeCount, int voterCount, int replicationFactor, List<St
     }
 
     static MistakePlan random(SimulationEngine engine) {
-        return switch (engine.nextInt(8)) {
-            case 0, 1 -> withOneDamagedNode(engine);
-            case 2 -> withUncleanElection(engine);
-            case 3 -> withDamageAfterPowerCut(engine);
+        return switch (engine.nextInt(20)) {
+            case 0, 1, 2, 3 -> withOneDamagedNode(engine);
+            case 4, 5 -> withUncleanElection(engine);
+            case 6, 7, 8 -> withDamageAfterPowerCut(engine);
+            case 9, 10 -> withReplacedMetadata(engine);
+            case 11, 12 -> withCopyFromBeforeCompaction(engine);
             default -> withAnySteps(engine);
         };
     }
@@ -86,6 +89,33 @@ record MistakePlan(int nodeCount, int voterCount, int replicationFactor, List<St
                 nodeCount, voterCount, nodeCount, steps(engine, nodeCount, voterCount, first));
     }
 
+    /// Returns a plan in which all voters are restored or wiped, and the observers are not.
+    private static MistakePlan withReplacedMetadata(SimulationEngine engine) {
+        int voterCount = engine.pick(1, 1, 2, 3, 3);
+        int nodeCount = voterCount + engine.pick(1, 1, 2);
+        var replacement = engine.nextInt(4) == 0 ? WIPE : RESTORE_OLDER_COPY;
+        var first =
+                List.of(
+                        new Step(CRASH, ids(nodeCount), true),
+                        new Step(replacement, ids(voterCount), true),
+                        new Step(FOLLOW_ADVICE, ids(nodeCount), true));
+        int replicationFactor = Math.min(nodeCount, engine.pick(2, 3, 3));
+        return new MistakePlan(
+                nodeCount,
+                voterCount,
+                replicationFactor,
+                steps(engine, nodeCount, voterCount, first));
+    }
+
+    /// Returns a plan that restores a replica which has missed removed tombstones and markers.
+    private static MistakePlan withCopyFromBeforeCompaction(SimulationEngine engine) {
+        var first =
+                List.of(
+                        new Step(EXPIRE_TOMBSTONES, ids(3), true),
+                        new Step(RESTORE_OLDER_COPY, List.of(1 + engine.nextInt(3)), true));
+        return new MistakePlan(3, 3, 3, steps(engine, 3, 3, first));
+    }
+
     private static MistakePlan withAnySteps(SimulationEngine engine) {
         int nodeCount = engine.pick(1, 2, 3, 3, 3, 3, 3, 3, 4, 5);
         int voterCount = Math.min(nodeCount, engine.pick(1, 1, 2, 3, 3, 3, 3));
@@ -114,9 +144,13 @@ record MistakePlan(int nodeCount, int voterCount, int replicationFactor, List<St
         return new MistakePlan(3, 3, 3, List.copyOf(steps));
     }
 
-    /// Returns up to six steps that begin with `first`.
+    /// Returns up to six steps that begin with `first`. In half of the cases there are no others,
+    /// because a later step can hide a fault.
     private static List<Step> steps(
             SimulationEngine engine, int nodeCount, int voterCount, List<Step> first) {
+        if (!first.isEmpty() && engine.chance(500)) {
+            return first;
+        }
         var steps = new ArrayList<>(first);
         int count = engine.pick(2, 3, 4, 5, MAX_STEPS, MAX_STEPS);
         while (steps.size() < count) {

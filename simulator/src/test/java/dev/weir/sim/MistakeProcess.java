@@ -12,6 +12,7 @@ import dev.weir.broker.metadata.ReplicaAssignmentApplier;
 import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.common.TimelinePosition;
+import dev.weir.common.TimelineRelation;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.log.LogException;
@@ -23,6 +24,7 @@ import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ReplicaFault;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.PartitionDependencies;
 import dev.weir.replica.ReplicaControllerChannel;
@@ -91,7 +93,13 @@ final class MistakeProcess implements SimulationEngine.Process, ReplicaControlle
         disk = machine.disk();
         incarnation = cluster.uuid();
         threads = new SimStorageThreads(cluster.engine(), this);
-        var ports = new PartitionDependencies(new MistakeLinks(cluster, this), this);
+        var ports =
+                new PartitionDependencies(
+                        new MistakeLinks(cluster, this),
+                        this,
+                        message -> cluster.coordinator().receive(this, message),
+                        CatchUpThrottles.unlimited(),
+                        _ -> {});
         data =
                 DataDirectories.open(
                         directoryConfig(machine.id()),
@@ -207,6 +215,11 @@ final class MistakeProcess implements SimulationEngine.Process, ReplicaControlle
         return isLive;
     }
 
+    /// Returns whether a controller has registered this process.
+    boolean isRegistered() {
+        return registrationOffset != Long.MAX_VALUE;
+    }
+
     /// Returns the last image that the process has received.
     ClusterImage received() {
         return received;
@@ -244,6 +257,7 @@ final class MistakeProcess implements SimulationEngine.Process, ReplicaControlle
             var refusal = origins.refusal(image);
             if (refusal.isPresent()) {
                 cluster.counters().refusedMetadata++;
+                machine.report(TimelineRelation.DIVERGED);
                 halt(refusal.get());
                 return;
             }

@@ -37,7 +37,8 @@ import java.util.function.Predicate;
 /// A majority of voters with intact logs elects the one with the latest image. Without such a
 /// majority, all voters must run. The latest of their images is then elected if a majority has one,
 /// which may roll the metadata back, and the cluster forms again if none has one. [VoterSimulation]
-/// tests the real rules of these elections.
+/// tests the real rules of these elections. The controller's `RollbackGuard` receives the calls of
+/// the observers, as in `ControllerEventLoop`.
 final class MistakeQuorum {
     private static final int TICK_MS = 50;
     private static final int SESSION_MS = 400;
@@ -162,6 +163,8 @@ final class MistakeQuorum {
         current = term;
         running.forEach(term::replicateTo);
         term.post(new ControllerEvent.BecameLeader(term.number, image));
+        boolean isColdStart = image.position().isPresent() && !term.leader.isRegistered();
+        term.post(new ControllerEvent.Elected(voterIds, isColdStart));
         term.later(TICK_MS, term::tick);
     }
 
@@ -248,6 +251,10 @@ final class MistakeQuorum {
                             ControllerEffect.RegistrationRejected _ -> {}
                 }
             }
+            if (!controller.rollbackWitnesses().isEmpty()) {
+                cluster.counters().haltedVoters++;
+                leader.machine().haltAfterRollback();
+            }
         }
 
         private IdentityProbeResult identify(Endpoint endpoint) {
@@ -310,13 +317,39 @@ final class MistakeQuorum {
             boolean isVoter = !machine.isClone() && voterIds.contains(machine.id());
             if (isVoter && process.runId() > 0) {
                 replicateTo(machine);
+            } else if (isSuperseded(machine) && process.runId() > 0) {
+                cluster.counters().supersededVoters++;
+                process.halt("the quorum was recovered without this voter");
             }
             if (process.runId() > 0
                     && image.activation().term() == number
-                    && (isVoter || followers.contains(process) || observerAccepts(process))
+                    && (isVoter || followers.contains(process) || connect(process))
                     && (followers.add(process) || process.received().offset() != image.offset())) {
                 process.onImage(image);
             }
+        }
+
+        /// Returns whether a former voter has kept its metadata after a quorum recovery.
+        private boolean isSuperseded(MistakeMachine machine) {
+            return !machine.isClone()
+                    && machine.metadata().stream()
+                            .anyMatch(
+                                    own ->
+                                            RecoveryEpoch.isRecoveredSince(
+                                                    own.offset(), image.offset()));
+        }
+
+        /// Returns whether an observer accepts the metadata. It calls any voter, and reaches the
+        /// leader for certain only if it waits and tries them all.
+        private boolean connect(MistakeProcess process) {
+            int nodeId = process.machine().id();
+            var call = new ControllerEvent.ObserverCalled(nodeId, process.position(), voterIds);
+            boolean isAccepted = observerAccepts(process);
+            boolean isWaiting = !isAccepted && process.runId() > 0;
+            if (!voterIds.contains(nodeId) && (isWaiting || engine.nextInt(voterIds.size()) == 0)) {
+                post(call);
+            }
+            return isAccepted;
         }
 
         /// Models `MetadataFeedClient`, which acts on the same relations.
@@ -329,10 +362,15 @@ final class MistakeQuorum {
             boolean isRecovered = RecoveryEpoch.isRecoveredSince(position.offset(), image.offset());
             boolean isStarting = process.received().offset() == 0;
             if (relation == TimelineRelation.OTHER_FORMATION) {
+                process.machine().report(relation);
                 return false;
             }
             if (isRecovered ? isStarting : relation == TimelineRelation.DESCENDS) {
+                process.machine().report(null);
                 return true;
+            }
+            if (!isRecovered) {
+                process.machine().report(TimelineRelation.DIVERGED);
             }
             if (!isStarting) {
                 cluster.counters().refusedMetadata++;

@@ -25,6 +25,7 @@ final class MistakeSimulation {
     private final MistakeWorkload workload;
     private final MistakeOperator operator;
     private final MistakeLedger ledger;
+    private final MistakeTimelineRemedies remedies;
 
     /// The snapshots of all machines: one from before the topics, and one from before each step.
     private final List<List<MistakeMachine.Copy>> copies = new ArrayList<>();
@@ -36,6 +37,7 @@ final class MistakeSimulation {
         workload = new MistakeWorkload(cluster);
         operator = new MistakeOperator(cluster);
         ledger = new MistakeLedger(cluster, workload, operator);
+        remedies = new MistakeTimelineRemedies(cluster, ledger, operator);
     }
 
     /// Runs a seed to its end or to the first invariant violation.
@@ -104,13 +106,14 @@ final class MistakeSimulation {
                     case CRASH -> () -> crash(machines, false);
                     case CUT_POWER -> () -> cutPower(machines);
                     case LAG -> () -> lag(machines);
-                    case WIPE, FORM_AGAIN -> () -> wipe(machines);
+                    case WIPE -> () -> wipe(machines);
                     case RESTORE_OLDER_COPY -> () -> restore(machines);
                     case CLONE -> () -> runClones(machines);
                     case DELETE_FILE -> () -> deleteFiles(machines);
                     case CORRUPT_FILE -> () -> corruptFiles(machines);
                     case EXPIRE_TOMBSTONES -> this::expireTombstones;
                     case RECOVER_QUORUM -> () -> recoverQuorum(machines.getFirst());
+                    case FORM_AGAIN -> this::formAgain;
                     case RUN_BACKUP -> this::backUp;
                     case FOLLOW_ADVICE -> this::followAdvice;
                 };
@@ -184,10 +187,21 @@ final class MistakeSimulation {
         ledger.damage(machines, () -> machines.forEach(MistakeMachine::wipe));
     }
 
+    /// Wipes all nodes, which then form the cluster with the configured voters.
+    private void formAgain() {
+        wipe(cluster.machines());
+        cluster.quorum().setVoters(MistakePlan.ids(plan.voterCount()));
+    }
+
     private void saveCopies() {
         if (plan.steps().stream()
                 .anyMatch(it -> it.kind() == MistakePlan.Kind.RESTORE_OLDER_COPY)) {
-            copies.add(cluster.machines().stream().map(MistakeMachine::copy).toList());
+            workload.duringTransaction(
+                    () ->
+                            copies.add(
+                                    cluster.machines().stream()
+                                            .map(MistakeMachine::copy)
+                                            .toList()));
         }
     }
 
@@ -260,50 +274,60 @@ final class MistakeSimulation {
                 });
     }
 
-    /// Deletes keys, and writes until the leader has removed their tombstones. It keeps them while
-    /// any replica is out of sync.
+    /// Deletes keys, and writes until the leader has removed their tombstones, and some transaction
+    /// markers. It keeps tombstones while any replica is out of sync.
     private void expireTombstones() {
         cluster.endLag();
         cluster.settle();
         ledger.setInSync(cluster.isInSync());
-        var topicId = cluster.image().topics().idByName().get(MistakeWorkload.COMPACTED);
-        if (topicId == null) {
+        var id = workload.partitionOf(MistakeWorkload.COMPACTED).orElse(null);
+        if (id == null) {
             return;
         }
-        var id = new TopicIdPartition(topicId, 0);
+        var transactional = workload.partitionWithExpiringMarkers();
         var keys = workload.deleteKeys(id);
         for (int round = 0; round < MAX_EXPIRY_ROUNDS && cluster.isInSync(); round++) {
             cluster.runFor(210);
             workload.update(id);
             var served = ServedRecords.readFromLeader(cluster, id);
-            if (served.isComplete() && keys.stream().noneMatch(served.values()::containsKey)) {
+            if (served.isComplete()
+                    && keys.stream().noneMatch(served.values()::containsKey)
+                    && transactional.stream().allMatch(this::hasRemovedMarkers)) {
                 counters.tombstoneRemovals++;
+                counters.markerRemovals += transactional.isPresent() ? 1 : 0;
                 break;
             }
         }
         ledger.checkUnlinkedFiles();
     }
 
+    /// Each transaction has two offsets: its record and its marker.
+    private boolean hasRemovedMarkers(TopicIdPartition id) {
+        var served = ServedRecords.readFromLeader(cluster, id);
+        return served.isComplete() && served.markers() < served.endOffset() / 2;
+    }
+
     /// Follows the disaster recovery guide. The other voters are new machines or keep their
-    /// records.
+    /// records, and in some cases the operator forgets to remove their metadata.
     private void recoverQuorum(MistakeMachine survivor) {
         crash(cluster.machines(), false);
-        if (!operator.recoverQuorum(survivor)) {
+        if (!operator.recoverQuorum(survivor, false)) {
             return;
         }
         ledger.onForcedRecovery();
         var voterIds = MistakePlan.ids(plan.voterCount());
         var others = cluster.machines(voterIds.stream().filter(id -> id != survivor.id()).toList());
-        if (engine.chance(500)) {
+        int choice = engine.nextInt(6);
+        if (choice == 0) {
+            engine.trace("the other voters keep their metadata");
+            return;
+        } else if (choice >= 3) {
             engine.trace("the other voters are new machines");
             wipe(others);
         }
         others.forEach(voter -> voter.storeMetadata(null));
         startAll();
-        if (cluster.await(
-                JOIN_MS, () -> cluster.machines().stream().allMatch(MistakeMachine::isReady))) {
-            cluster.quorum().setVoters(voterIds);
-        }
+        operator.restoreVoters();
     }
 
     private void backUp() {
@@ -313,6 +337,7 @@ final class MistakeSimulation {
     }
 
     private void followAdvice() {
+        remedies.apply(this::startAll);
         for (var id : cluster.partitions().keySet()) {
             if (cluster.quorum().leader().isPresent() && operator.followAdvice(id)) {
                 ledger.onForcedRepair(id);

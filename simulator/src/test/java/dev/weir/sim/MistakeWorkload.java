@@ -10,24 +10,28 @@ import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceOutcome;
+import dev.weir.replica.core.ProducerIdentity;
 
 import org.jspecify.annotations.Nullable;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Writes records with unique values to a plain and a compacted topic, and remembers those that the
-/// cluster must keep.
+/// Writes records with unique values to a plain, a compacted and in some seeds a transactional
+/// topic, and remembers those that the cluster must keep.
 final class MistakeWorkload {
     static final String COMPACTED = "compacted";
+    static final String TRANSACTIONAL = "transactional";
 
     private static final String PLAIN = "plain";
     private static final String UPDATED_KEY = "updated";
@@ -41,18 +45,38 @@ final class MistakeWorkload {
 
     private final MistakeCluster cluster;
     private final Map<String, String> plainConfigs;
+
+    /// Empty if the seed has no transactions.
+    private final Optional<Map<String, String>> transactionalConfigs;
+
     private final SortedMap<String, TopicIdPartition> expected = new TreeMap<>();
 
     /// The last value that was sent for each key of the compacted topic.
     private final Map<String, String> latestByKey = new HashMap<>();
 
+    /// The last value that was committed for each key of the transactional topic.
+    private final Map<String, String> committedByKey = new HashMap<>();
+
+    /// By value, the transaction of each transactional record.
+    private final Map<String, ProducerIdentity> transactions = new HashMap<>();
+
+    private final Set<String> aborted = new HashSet<>();
+
     private final List<String> keysToDelete = new ArrayList<>();
-    private final List<CompletableFuture<ProduceOutcome>> pendingWrites = new ArrayList<>();
+    private final List<CompletableFuture<Boolean>> pendingWrites = new ArrayList<>();
     private int lastNumber;
 
     MistakeWorkload(MistakeCluster cluster) {
         this.cluster = cluster;
         plainConfigs = cluster.engine().chance(500) ? Map.of("segment.ms", "500") : Map.of();
+        boolean startsWithExpiry =
+                cluster.plan().steps().getFirst().kind() == MistakePlan.Kind.EXPIRE_TOMBSTONES;
+        transactionalConfigs =
+                switch (startsWithExpiry ? 1 : cluster.engine().nextInt(12)) {
+                    case 0 -> Optional.of(plainConfigs);
+                    case 1, 2 -> Optional.of(FAST_COMPACTION);
+                    default -> Optional.empty();
+                };
     }
 
     /// Returns the partition of each acknowledged record by its value. It omits records that a
@@ -61,10 +85,39 @@ final class MistakeWorkload {
         return expected;
     }
 
+    boolean isTransactional(String value) {
+        return transactions.containsKey(value);
+    }
+
+    boolean isAborted(String value) {
+        return aborted.contains(value);
+    }
+
+    /// Returns whether a leader has aborted a committed record whose marker it lacked.
+    boolean wasAbortedAfterCommit(String value) {
+        var identity = transactions.get(value);
+        return identity != null && cluster.coordinator().wasAbortedAfterCommit(identity);
+    }
+
+    /// Returns the partition of a topic that has only one, if the topic exists.
+    Optional<TopicIdPartition> partitionOf(String topic) {
+        return Optional.ofNullable(cluster.image().topics().idByName().get(topic))
+                .map(topicId -> new TopicIdPartition(topicId, 0));
+    }
+
+    /// Returns the partition of the transactional topic, if it exists and is compacted.
+    Optional<TopicIdPartition> partitionWithExpiringMarkers() {
+        return transactionalConfigs
+                .filter(FAST_COMPACTION::equals)
+                .flatMap(_ -> partitionOf(TRANSACTIONAL));
+    }
+
     /// Creates the topics that do not exist, as an application does when it finds them missing.
     void createMissingTopics() {
-        boolean hasCreatedPlain = create(PLAIN, 2, plainConfigs);
-        if (create(COMPACTED, 1, FAST_COMPACTION) || hasCreatedPlain) {
+        boolean hasCreated = create(PLAIN, 2, plainConfigs);
+        hasCreated |= create(COMPACTED, 1, FAST_COMPACTION);
+        hasCreated |= transactionalConfigs.map(it -> create(TRANSACTIONAL, 1, it)).orElse(false);
+        if (hasCreated) {
             cluster.settle();
         }
     }
@@ -93,8 +146,11 @@ final class MistakeWorkload {
 
     /// Writes to every partition that has a leader.
     void beginRound() {
+        abandonWrites();
         for (var id : cluster.partitions().keySet()) {
-            if (isCompacted(id)) {
+            if (isOf(TRANSACTIONAL, id)) {
+                transact(id, 2 + cluster.engine().nextInt(2));
+            } else if (isOf(COMPACTED, id)) {
                 var deleted = "deleted-" + lastNumber;
                 keysToDelete.add(deleted);
                 put(id, UPDATED_KEY);
@@ -109,15 +165,79 @@ final class MistakeWorkload {
 
     private void awaitWrites() {
         cluster.await(TIMEOUT_MS, () -> pendingWrites.stream().allMatch(CompletableFuture::isDone));
-        pendingWrites.clear();
+        abandonWrites();
     }
 
-    private boolean isCompacted(TopicIdPartition id) {
-        return id.topicId().equals(cluster.image().topics().idByName().get(COMPACTED));
+    /// Aborts the transaction whose write has no response. Other writes may still be acknowledged.
+    private void abandonWrites() {
+        var abandoned = List.copyOf(pendingWrites);
+        pendingWrites.clear();
+        abandoned.forEach(write -> write.complete(false));
+    }
+
+    private boolean isOf(String topic, TopicIdPartition id) {
+        return partitionOf(topic).equals(Optional.of(id));
+    }
+
+    /// Runs `count` transactions of one record each, and stops at the first write that fails. Half
+    /// of them write the same key, so that compaction can remove their records and then their
+    /// markers.
+    private void transact(TopicIdPartition id, int count) {
+        var engine = cluster.engine();
+        var value = "r" + ++lastNumber;
+        var key = engine.chance(500) ? UPDATED_KEY : "kept-" + lastNumber;
+        boolean commits = engine.chance(600);
+        var _ =
+                beginTransaction(id, key, value)
+                        .thenAccept(
+                                isAcknowledged -> {
+                                    endTransaction(id, key, value, isAcknowledged && commits);
+                                    if (isAcknowledged && count > 1) {
+                                        transact(id, count - 1);
+                                    }
+                                });
+    }
+
+    /// Runs an action while a transaction is open, if the transactional topic takes writes.
+    void duringTransaction(Runnable action) {
+        var id = partitionOf(TRANSACTIONAL).orElse(null);
+        if (id == null) {
+            action.run();
+            return;
+        }
+        abandonWrites();
+        var value = "r" + ++lastNumber;
+        var key = "kept-" + lastNumber;
+        var isAcknowledged = beginTransaction(id, key, value);
+        awaitWrites();
+        action.run();
+        endTransaction(id, key, value, isAcknowledged.join() && cluster.engine().chance(400));
+    }
+
+    private CompletableFuture<Boolean> beginTransaction(
+            TopicIdPartition id, String key, String value) {
+        var identity = cluster.coordinator().identity();
+        transactions.put(value, identity);
+        var batch = batch(key, value).producer(identity.producerId(), identity.epoch(), 0);
+        return produce(id, batch.transactional(), value, () -> {});
+    }
+
+    private void endTransaction(TopicIdPartition id, String key, String value, boolean commits) {
+        cluster.trace(value + (commits ? " is committed" : " is aborted"));
+        cluster.coordinator().end(id, commits);
+        if (commits) {
+            cluster.counters().commits++;
+            Optional.ofNullable(committedByKey.put(key, value)).ifPresent(expected::remove);
+            expected.put(value, id);
+        } else {
+            cluster.counters().aborts++;
+            aborted.add(value);
+        }
     }
 
     /// Writes a tombstone for one key of each round so far, and returns these keys.
     List<String> deleteKeys(TopicIdPartition id) {
+        abandonWrites();
         var keys = List.copyOf(keysToDelete);
         keysToDelete.clear();
         for (var key : keys) {
@@ -128,9 +248,10 @@ final class MistakeWorkload {
         return keys;
     }
 
-    /// Replaces the value of a key, so that the partition starts a new segment.
-    void update(TopicIdPartition id) {
-        put(id, UPDATED_KEY);
+    /// Writes to the topics with compaction, so that they start new segments.
+    void update(TopicIdPartition compacted) {
+        put(compacted, UPDATED_KEY);
+        partitionWithExpiringMarkers().ifPresent(id -> transact(id, 2));
         awaitWrites();
     }
 
@@ -153,24 +274,40 @@ final class MistakeWorkload {
             @Nullable String key,
             @Nullable String value,
             Runnable onAcknowledged) {
+        var _ = produce(id, batch(key, value), value, onAcknowledged);
+    }
+
+    private RecordBatchBuilder batch(@Nullable String key, @Nullable String value) {
+        var batch = new RecordBatchBuilder(Compression.NONE, 256);
+        var _ = batch.tryAppend(cluster.wallMs(), bytes(key), bytes(value), List.of());
+        return batch;
+    }
+
+    /// Returns whether the batch is acknowledged before the write is abandoned.
+    private CompletableFuture<Boolean> produce(
+            TopicIdPartition id,
+            RecordBatchBuilder batch,
+            @Nullable String value,
+            Runnable onAcknowledged) {
         var leader = cluster.leaderOf(id).orElse(null);
         var partition = leader == null ? null : leader.local(id).orElse(null);
         if (leader == null || partition == null) {
-            return;
+            return CompletableFuture.completedFuture(false);
         }
-        var batch = new RecordBatchBuilder(Compression.NONE, 256);
-        var _ = batch.tryAppend(cluster.wallMs(), bytes(key), bytes(value), List.of());
         var params =
                 new ProduceParams(
                         batch.build(),
                         Acks.ALL,
                         OptionalInt.empty(),
-                        cluster.storageMs() + TIMEOUT_MS);
-        var response = new CompletableFuture<ProduceOutcome>();
+                        cluster.storageMs() + TIMEOUT_MS,
+                        false,
+                        MistakeCoordinator.TRANSACTIONAL_ID);
+        var response = new CompletableFuture<Boolean>();
         ProduceListener listener =
                 outcome -> {
-                    response.complete(outcome);
-                    if (outcome instanceof ProduceOutcome.Accepted && leader.runId() > 0) {
+                    boolean isAcknowledged =
+                            outcome instanceof ProduceOutcome.Accepted && leader.runId() > 0;
+                    if (isAcknowledged) {
                         cluster.counters().acknowledged++;
                         onAcknowledged.run();
                         if (cluster.engine().isTracing()) {
@@ -182,9 +319,11 @@ final class MistakeWorkload {
                                             + cluster.name(id));
                         }
                     }
+                    response.complete(isAcknowledged);
                 };
         pendingWrites.add(response);
         leader.threads().runNow(() -> partition.produce(params, listener));
+        return response;
     }
 
     private static byte @Nullable [] bytes(@Nullable String text) {

@@ -3,6 +3,7 @@ package dev.weir.sim;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.record.Record;
+import dev.weir.record.RecordBatches;
 import dev.weir.replica.FetchListener;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
@@ -15,29 +16,35 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// The records that a consumer reads from one replica in a [MistakeSimulation].
+/// The records that a `read_committed` consumer reads from one replica in a [MistakeSimulation].
 ///
 /// @param values the latest value of each key, or an empty string for a tombstone. A record without
 ///   a key is listed under its offset.
+/// @param markers the number of transaction markers
 /// @param endOffset the offset at which reading ended
-/// @param isComplete whether every offset up to the high watermark could be read
-record ServedRecords(SortedMap<String, String> values, long endOffset, boolean isComplete) {
+/// @param isComplete whether every offset up to the last stable offset could be read
+record ServedRecords(
+        SortedMap<String, String> values, int markers, long endOffset, boolean isComplete) {
 
-    /// Reads a replica from its start to its high watermark, and skips corrupt batches.
+    /// Reads a replica from its start to its last stable offset, and skips corrupt batches.
     static ServedRecords read(MistakeProcess process, TopicIdPartition id) {
         var values = new TreeMap<String, String>();
         var partition = process.local(id).orElse(null);
         if (partition == null) {
-            return new ServedRecords(values, 0, false);
+            return new ServedRecords(values, 0, 0, false);
         }
         long offset = partition.status().logStartOffset();
+        int markers = 0;
         boolean isComplete = true;
-        while (offset < partition.status().highWatermark()) {
+        while (offset < partition.status().lastStableOffset()) {
             var outcome = fetch(process, partition, offset);
             long next = offset;
             if (outcome instanceof FetchOutcome.Data data) {
                 var slice = data.slice();
                 StoredRecords.forEachRecord(slice.buffer(), record -> add(record, values));
+                for (var batch : RecordBatches.in(slice.buffer())) {
+                    markers += batch.isControl() ? 1 : 0;
+                }
                 next = slice.nextOffset();
                 slice.release();
             } else {
@@ -47,18 +54,18 @@ record ServedRecords(SortedMap<String, String> values, long endOffset, boolean i
                 }
             }
             if (next <= offset) {
-                return new ServedRecords(values, offset, false);
+                return new ServedRecords(values, markers, offset, false);
             }
             offset = next;
         }
-        return new ServedRecords(values, offset, isComplete);
+        return new ServedRecords(values, markers, offset, isComplete);
     }
 
     /// Reads a partition from its leader, or returns no records if it has none.
     static ServedRecords readFromLeader(MistakeCluster cluster, TopicIdPartition id) {
         return cluster.leaderOf(id)
                 .map(leader -> read(leader, id))
-                .orElseGet(() -> new ServedRecords(new TreeMap<>(), 0, false));
+                .orElseGet(() -> new ServedRecords(new TreeMap<>(), 0, 0, false));
     }
 
     private static FetchOutcome fetch(MistakeProcess process, Partition partition, long offset) {
@@ -69,7 +76,7 @@ record ServedRecords(SortedMap<String, String> values, long endOffset, boolean i
                         OptionalInt.empty(),
                         false,
                         true,
-                        IsolationLevel.READ_UNCOMMITTED);
+                        IsolationLevel.READ_COMMITTED);
         var outcome = new CompletableFuture<FetchOutcome>();
         FetchListener listener =
                 result -> {

@@ -53,7 +53,7 @@ final class StoredRecords {
     static Set<String> on(Disk disk, Predicate<Path> isIncluded) {
         var segments = new HashMap<Path, byte[]>();
         for (var file : files(disk, MistakeMachine.DATA)) {
-            if (file.toString().endsWith(SegmentFileNames.LOG) && isIncluded.test(file)) {
+            if (isSegment(file) && isIncluded.test(file)) {
                 segments.put(file, readSegment(disk, file));
             }
         }
@@ -66,6 +66,19 @@ final class StoredRecords {
         }
         segments.values().forEach(segment -> addValues(segment, values));
         return values;
+    }
+
+    /// Returns the records of the segments below a directory, without using the journal.
+    static Set<String> inSegments(Disk disk, Path directory) {
+        var values = new HashSet<String>();
+        files(disk, directory).stream()
+                .filter(StoredRecords::isSegment)
+                .forEach(file -> addValues(readSegment(disk, file), values));
+        return values;
+    }
+
+    private static boolean isSegment(Path file) {
+        return file.toString().endsWith(SegmentFileNames.LOG);
     }
 
     /// Reads a segment up to its recorded end. A truncation leaves its batches after that end.
@@ -82,14 +95,17 @@ final class StoredRecords {
         forEachRecord(ByteBuffer.wrap(segment), record -> values.add(text(record.value())));
     }
 
-    /// Passes on the records of the batches up to the first invalid one.
+    /// Passes on the records of the batches up to the first invalid one, without transaction
+    /// markers.
     static void forEachRecord(ByteBuffer batches, Consumer<Record> action) {
         int position = batches.position();
         while (position < batches.limit()
                 && BatchValidator.checkStored(batches, position, batches.limit() - position)
                         instanceof BatchValidationResult.Valid(var batch)) {
-            try (var records = RecordReader.open(batch)) {
-                records.forEachRemaining(action);
+            if (!batch.isControl()) {
+                try (var records = RecordReader.open(batch)) {
+                    records.forEachRemaining(action);
+                }
             }
             position += batch.sizeBytes();
         }
