@@ -160,6 +160,8 @@ class CrashPointTest {
             crashDuringRecovery(disk, policy, expectation);
         }
         var directory = LogCrashWorkload.openDirectory(crashed);
+        assertThat(directory.isUnverified()).as("a reported loss").isFalse();
+        assertThat(directory.quarantine().list()).isEmpty();
         var log = openLog(directory);
         var exact = check(log, expectation);
 

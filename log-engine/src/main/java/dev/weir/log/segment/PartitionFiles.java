@@ -193,10 +193,10 @@ public final class PartitionFiles {
         }
     }
 
-    /// Removes a segment: durably renames its `.log` file, and then deletes its sidecar. A crash
-    /// can therefore leave an orphaned sidecar, which is harmless, but never batches without the
+    /// Removes a segment: durably renames its `.log` file, and then its sidecar. A crash can
+    /// therefore leave an orphaned sidecar, which is harmless, but never batches without the
     /// sidecar that records their truncation. After a full disk, a retry resumes where the failed
-    /// call stopped.
+    /// call stopped. Both renames are durable on return.
     ///
     /// @return the new path of the `.log` file
     public Path renameForDeletion(long baseOffset) {
@@ -207,6 +207,8 @@ public final class PartitionFiles {
         if (disk().exists(sidecar)) {
             deleteQuietly(renameForDeletion(sidecar));
         }
+        // A sidecar that outlived the renamed file would look like the loss of its segment.
+        syncEntries(false);
         return deleted;
     }
 
