@@ -277,9 +277,9 @@ public final class LogDirectory implements AutoCloseable {
                         var entry =
                                 quarantine.addDamaged(staging, partition, pendingEndOffset, nowMs);
                         LOG.warn(
-                                "Quarantined records of the journal in {}, because their segment or"
-                                        + " its sidecar is missing or corrupt; see 'weir quarantine"
-                                        + " list'",
+                                "Quarantined records of the journal in {}, because their segment,"
+                                        + " its sidecar or earlier records are missing or corrupt;"
+                                        + " see 'weir quarantine list'",
                                 entry);
                     }
                 };

@@ -287,6 +287,42 @@ class JournalTest {
                 .isTrue();
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, false", "1, false", "1, true"})
+    void framesAfterAnInvalidOneAreQuarantined(int frame, boolean isCheckpointLost) {
+        startWithFrames(4);
+        disk.corrupt(JOURNAL, frame * BLOCK_BYTES + 100, 1);
+        var crashed = afterPowerLoss();
+        try (var file = crashed.open(segment())) {
+            file.allocate(file.sizeBytes(), file.sizeBytes() + CHUNK_BYTES);
+        }
+        if (isCheckpointLost) {
+            crashed.delete(PATH.resolve(JournalFile.CHECKPOINT_NAME));
+        }
+
+        var recovered = reopen(crashed);
+
+        assertThat(quarantinedBatches(recovered)).isEqualTo(batchesFrom(frame + 2));
+        assertThat(recovered.scanIntact(logs.getFirst().partition(), 0, () -> {}))
+                .flatMap(log -> log.summary().intact())
+                .containsExactly(new OffsetRange(0, frame + 1), new OffsetRange(frame + 2, 5));
+        assertThat(open(recovered, 0).logEndOffset()).isEqualTo(frame + 1);
+    }
+
+    @Test
+    void invalidFrameQuarantinesNothingIfItsSegmentHasTheRecords() {
+        startWithFrames(3);
+        try (var file = disk.open(segment())) {
+            file.flush();
+        }
+        disk.corrupt(JOURNAL, BLOCK_BYTES + 100, 1);
+
+        var recovered = reopen(afterPowerLoss());
+
+        assertThat(recovered.quarantine().list()).isEmpty();
+        assertThat(open(recovered, 0).logEndOffset()).isEqualTo(4);
+    }
+
     @Test
     void invalidLastFrameIsALossIfACheckpointHasSeenIt() {
         start(CONFIG, 3);

@@ -48,7 +48,7 @@ public final class JournalReplay {
         this.journalId = journalId;
         this.segments = segments;
         this.onLoss = onLoss;
-        this.onLostFrames = onLostFrames;
+        this.onLostFrames = onLostFrames.andThen(_ -> segments.onFramesMissing());
     }
 
     /// Replays and removes the directory's journal, if it has one. Durable on return. If this
@@ -106,6 +106,7 @@ public final class JournalReplay {
         var checkpoint = JournalCheckpoint.read(disk, directory, journalId);
         if (checkpoint.isEmpty()) {
             onLoss.accept(JournalFile.CHECKPOINT_NAME + " is missing or corrupt");
+            segments.onFramesMissing();
         }
         var needed = checkpoint.orElse(JournalCheckpoint.EMPTY);
         try (var file = disk.open(path)) {

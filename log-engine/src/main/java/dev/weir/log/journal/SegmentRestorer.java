@@ -82,7 +82,11 @@ public final class SegmentRestorer implements AutoCloseable {
     private final List<DiskFile> restored = new ArrayList<>();
     private final Map<TopicIdPartition, Long> endOffsets = new TreeMap<>();
 
+    /// Used only after [#onFramesMissing].
+    private final Map<JournalFrame.SegmentKey, ValidPrefix> prefixes = new HashMap<>();
+
     private boolean isTailUncertain;
+    private boolean areFramesMissing;
 
     SegmentRestorer(Disk disk, Path directory, Logs logs, Consumer<String> onLoss) {
         this.disk = disk;
@@ -90,6 +94,11 @@ public final class SegmentRestorer implements AutoCloseable {
         this.onLoss = onLoss;
         // A volume reports only the errors that occur after it is opened.
         this.volume = disk.volume(directory);
+    }
+
+    /// Makes [#restore] check that the batches before each entry exist, which reads its segment.
+    void onFramesMissing() {
+        areFramesMissing = true;
     }
 
     /// Writes an entry even if its bytes appear to be there, because after an I/O error they may be
@@ -121,12 +130,36 @@ public final class SegmentRestorer implements AutoCloseable {
         } else if (!isWritableAt(file, entry.position())
                 || !isWritableAt(file, entry.endPosition())) {
             reportLoss(entry, file.path() + " is unreadable where the journal has batches for it");
+        } else if (areFramesMissing && followsMissingBatches(entry, file)) {
+            quarantine(entry, true);
         } else {
             // The end that a truncation recorded in the sidecar may be corrupt.
             long endOffset = Math.min(entry.endOffset(), segment.nextBaseOffset());
             endOffsets.merge(entry.segment().partition(), endOffset, Math::max);
             file.write(entry.position(), entry.batches());
         }
+    }
+
+    /// Returns whether recovery would truncate the segment before the entry. The size of a
+    /// preallocated file does not show that. If not, the entry counts as written.
+    private boolean followsMissingBatches(JournalFrame.Entry entry, DiskFile file) {
+        var segment = entry.segment();
+        var prefix = prefixes.getOrDefault(segment, ValidPrefix.EMPTY);
+        if (prefix.endPosition() < entry.position()) {
+            prefix = prefix.extendedIn(file);
+        }
+        if (prefix.endPosition() < entry.position()
+                && Math.max(prefix.endOffset(), segment.baseOffset())
+                        >= logs.recoveryPoint(segment.partition())) {
+            return true;
+        }
+        prefixes.put(
+                segment,
+                prefix.endPosition() >= entry.endPosition()
+                        ? prefix
+                        : new ValidPrefix(
+                                entry.endPosition(), entry.endOffset(), entry.leaderEpoch()));
+        return false;
     }
 
     /// Never overwrites a valid batch, which may belong to a later segment of the same name.

@@ -9,16 +9,23 @@ import dev.weir.record.RecordBatch;
 import java.util.Optional;
 
 /// The end of the valid batches at the start of a segment file. If the segment has lost its
-/// sidecar, and so its nonce, this decides whether a journal entry belongs to it.
+/// sidecar, and so its nonce, this decides whether a journal entry belongs to it. If frames are
+/// lost, it shows whether the batches before an entry are missing.
 ///
 /// @param leaderEpoch that of the last batch, or -1 if there is none
 record ValidPrefix(int endPosition, long endOffset, int leaderEpoch) {
+    static final ValidPrefix EMPTY = new ValidPrefix(0, 0, -1);
 
     /// Reads the file up to its first invalid batch. Blocks on disk I/O.
     static ValidPrefix of(DiskFile file) {
+        return EMPTY.extendedIn(file);
+    }
+
+    /// Reads on from these batches up to the next invalid one. Blocks on disk I/O.
+    ValidPrefix extendedIn(DiskFile file) {
         long sizeBytes = Math.min(file.sizeBytes(), Integer.MAX_VALUE);
         var reader = BufferedBatchReader.onHeap(file, sizeBytes);
-        var prefix = new ValidPrefix(0, 0, -1);
+        var prefix = this;
         while (prefix.endPosition < sizeBytes
                 && reader.batchAt(prefix.endPosition)
                         instanceof BatchValidationResult.Valid(var batch)) {
