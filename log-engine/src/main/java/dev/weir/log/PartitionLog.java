@@ -594,6 +594,14 @@ public final class PartitionLog implements AutoCloseable {
         log.inferPurgeOffset(highWatermark);
     }
 
+    /// Raises [#purgeOffset] above the committed gaps of a compacted log that has no valid
+    /// `compaction` file. Call it after opening the log. Blocks on disk I/O.
+    ///
+    /// @param highWatermark the last one known on this node
+    public void inferLostPurgeOffset(long highWatermark) {
+        log.inferLostPurgeOffset(highWatermark);
+    }
+
     /// Returns whether a truncation or reset ran out of disk space or file descriptors and must be
     /// retried. Until then, the log's start and end offsets are not reliable.
     public boolean isTruncationIncomplete() {

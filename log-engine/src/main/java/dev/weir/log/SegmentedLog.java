@@ -243,13 +243,34 @@ final class SegmentedLog {
     /// See [PartitionLog#inferPurgeOffset].
     void inferPurgeOffset(long highWatermark) {
         isPurgeOffsetInferred = true;
-        if (config.compaction().isEnabled()) {
-            long knownEnd = Math.max(start.offset(), compactionFile.state().cleanedEndOffset());
-            long end = OffsetGaps.endOfGaps(segments.all(), knownEnd, highWatermark);
-            if (end > knownEnd) {
-                compactionFile.raisePurgeOffset(end);
-                compactionFile.storePurgeOffset();
+        raisePurgeOffsetAboveGaps(highWatermark, Long.MAX_VALUE);
+    }
+
+    /// See [PartitionLog#inferLostPurgeOffset].
+    void inferLostPurgeOffset(long highWatermark) {
+        if (!compactionFile.isStored()) {
+            // An uncommitted gap is the work of an offset-preserving writer.
+            raisePurgeOffsetAboveGaps(highWatermark, highWatermark);
+        }
+    }
+
+    private void raisePurgeOffsetAboveGaps(long highWatermark, long maxOffset) {
+        if (!config.compaction().isEnabled()) {
+            return;
+        }
+        long knownEnd = Math.max(start.offset(), compactionFile.state().cleanedEndOffset());
+        long end =
+                Math.min(maxOffset, OffsetGaps.endOfGaps(segments.all(), knownEnd, highWatermark));
+        if (end > knownEnd) {
+            compactionFile.raisePurgeOffset(end);
+        }
+        try {
+            compactionFile.storePurgeOffset();
+            if (!compactionFile.isStored() && OffsetGaps.isSlowToSearch(segments.all())) {
+                compactionFile.store();
             }
+        } catch (LogException.DiskFullException _) {
+            // The log must open on a full disk. Its next flush stores a raised offset.
         }
     }
 

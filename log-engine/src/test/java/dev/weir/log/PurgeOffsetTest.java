@@ -16,6 +16,8 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFilter;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -147,6 +149,59 @@ class PurgeOffsetTest {
         keyed.log.inferPurgeOffset(100);
 
         assertThat(keyed.log.purgeOffset()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void purgeOffsetOfALostCheckpointIsInferred(boolean isDeleted) {
+        keyed.put("gone", "secret");
+        keyed.put("gone", null);
+        fill();
+        keyed.compact(10_000);
+        fill();
+        keyed.compact(20_000);
+        long end = keyed.log.logEndOffset();
+        var intact = afterPowerLoss();
+        intact.inferLostPurgeOffset(end);
+        assertThat(intact.purgeOffset()).as("with the checkpoint").isEqualTo(2);
+        var file = fixture.partitionPath().resolve("compaction");
+        if (isDeleted) {
+            disk.delete(file);
+            disk.syncDirectory(fixture.partitionPath());
+        } else {
+            disk.corrupt(file, 20, 1);
+        }
+        var recovered = afterPowerLoss();
+        assertThat(recovered.purgeOffset()).isZero();
+
+        recovered.inferLostPurgeOffset(end);
+
+        assertThat(recovered.purgeOffset()).isBetween(2L, end);
+    }
+
+    @Test
+    void logWithoutACheckpointCountsOnlyCommittedGaps() {
+        replicate(0, 1);
+        keyed.log.inferLostPurgeOffset(2);
+        replicate(9, 10);
+        assertThat(keyed.log.purgeOffset()).isZero();
+
+        keyed.log.inferLostPurgeOffset(5);
+
+        assertThat(afterPowerLoss().purgeOffset()).isEqualTo(5);
+    }
+
+    @Test
+    void inferenceSucceedsOnAFullDisk() {
+        replicate(0, 9, 10);
+        disk.limitTo(0);
+
+        keyed.log.inferPurgeOffset(11);
+
+        assertThat(keyed.log.purgeOffset()).isEqualTo(9);
+        disk.limitTo(Long.MAX_VALUE);
+        replicate(11);
+        assertThat(afterPowerLoss().purgeOffset()).isEqualTo(9);
     }
 
     @Test

@@ -38,6 +38,7 @@ public final class CompactionCheckpoint {
     private final CheckpointFile file;
     private final ReentrantLock lock = new ReentrantLock();
     private volatile CompactionState state;
+    private volatile boolean isStored;
 
     /// A lower bound for the purge offset, which [#state] may not have yet. Only the log's writer
     /// assigns it.
@@ -55,20 +56,22 @@ public final class CompactionCheckpoint {
         this.files = files;
         this.disk = files.context().disk();
         this.file = file(files);
-        this.state = files.exists() ? read(file).truncatedTo(endOffset) : CompactionState.NONE;
+        var stored = files.exists() ? read(file) : Optional.<CompactionState>empty();
+        this.isStored = stored.isPresent();
+        this.state = stored.orElse(CompactionState.NONE).truncatedTo(endOffset);
     }
 
     private static CheckpointFile file(PartitionFiles files) {
         return new CheckpointFile(files.context().disk(), files.directory(), NAME, "CMPT", 1);
     }
 
-    private static CompactionState read(CheckpointFile file) {
+    private static Optional<CompactionState> read(CheckpointFile file) {
         return switch (file.read()) {
             case CheckpointFile.ReadOutcome.Present(_, var payload) ->
-                    CompactionState.decode(payload);
+                    Optional.of(CompactionState.decode(payload));
             // Without the checkpoint, the whole log is compacted again.
             case CheckpointFile.ReadOutcome.Missing _, CheckpointFile.ReadOutcome.Corrupt _ ->
-                    CompactionState.NONE;
+                    Optional.empty();
         };
     }
 
@@ -76,7 +79,7 @@ public final class CompactionCheckpoint {
     /// segments.
     public static void recover(PartitionFiles files) {
         var file = file(files);
-        var state = read(file);
+        var state = read(file).orElse(CompactionState.NONE);
         state.swap()
                 .ifPresent(
                         swap -> {
@@ -121,6 +124,11 @@ public final class CompactionCheckpoint {
         }
     }
 
+    /// Returns whether there is a valid file. If not, it was either never written or is lost.
+    public boolean isStored() {
+        return isStored;
+    }
+
     /// Returns the purge offset.
     public long purgeOffset() {
         return Math.max(state.purgeOffset(), raisedPurgeOffset);
@@ -138,12 +146,16 @@ public final class CompactionCheckpoint {
 
     /// Makes a raised purge offset durable. Blocks only if there is one.
     public void storePurgeOffset() {
-        if (!hasUnstoredPurgeOffset()) {
-            return;
+        if (hasUnstoredPurgeOffset()) {
+            store();
         }
+    }
+
+    /// Writes the file. Durable on return.
+    public void store() {
         lock.lock();
         try {
-            write(state.withPurgeOffset(purgeOffset()));
+            write(state);
         } finally {
             lock.unlock();
         }
@@ -281,8 +293,10 @@ public final class CompactionCheckpoint {
         }
     }
 
-    private void write(CompactionState next) {
+    private void write(CompactionState changed) {
+        var next = changed.withPurgeOffset(Math.max(changed.purgeOffset(), raisedPurgeOffset));
         file.write(next.encode());
         state = next;
+        isStored = true;
     }
 }

@@ -17,7 +17,15 @@ public final class OffsetGaps {
     /// Limits the time that a search adds to opening a log.
     private static final int MAX_SCANNED_BYTES = 32 << 20;
 
+    /// The size up to which a search is about as cheap as storing its result.
+    private static final int CHEAP_SCAN_BYTES = 1 << 20;
+
     private OffsetGaps() {}
+
+    /// Returns whether a log is too large to be searched at every start.
+    public static boolean isSlowToSearch(List<LogSegment> segments) {
+        return segments.stream().mapToLong(LogSegment::sizeBytes).sum() > CHEAP_SCAN_BYTES;
+    }
 
     /// Returns an offset above all gaps in a batch and directly before it, or 0 if there are none.
     ///

@@ -118,7 +118,9 @@ final class QuarantineManager {
                             log.logEndOffset(), highWatermark, hasLostJournal));
         }
         try {
-            if (!next.hasPurgeOffsets()) {
+            if (next.hasPurgeOffsets()) {
+                log.inferLostPurgeOffset(highWatermark);
+            } else {
                 log.inferPurgeOffset(highWatermark);
             }
             if (isMarked) {
