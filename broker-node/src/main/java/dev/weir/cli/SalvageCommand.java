@@ -10,11 +10,16 @@ import dev.weir.client.WeirClient;
 import org.jspecify.annotations.Nullable;
 
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 
 /// The `weir topic salvage` command, which brings a partition back online after all of its replicas
@@ -34,14 +39,26 @@ import java.util.TreeMap;
             "",
             "Examples:",
             "  weir topic salvage orders",
-            "  weir topic salvage orders --partition 0 --execute"
+            "  weir topic salvage orders --partition 0 --execute",
+            "  weir topic salvage --all --execute"
         })
 final class SalvageCommand extends ClientCommand {
 
     private static final Duration TIMEOUT = Duration.ofHours(24);
 
-    @Parameters(paramLabel = "TOPIC")
-    private String topic = "";
+    @Spec
+    @SuppressWarnings("NullAway.Init") // set by picocli
+    private CommandSpec command;
+
+    @Parameters(paramLabel = "TOPIC", arity = "0..1")
+    private @Nullable String topic;
+
+    @Option(
+            names = "--all",
+            description =
+                    "Instead of TOPIC: the partitions without a leader of all topics, including"
+                            + " the internal ones.")
+    private boolean all;
 
     @Option(
             names = "--partition",
@@ -62,7 +79,7 @@ final class SalvageCommand extends ClientCommand {
     private boolean ignoreUnavailable;
 
     @Override
-    String topicName() {
+    @Nullable String topicName() {
         return topic;
     }
 
@@ -73,41 +90,39 @@ final class SalvageCommand extends ClientCommand {
 
     @Override
     void run(WeirClient client) {
-        var partitions =
-                partition != null
-                        ? PartitionArgumentResolver.partitions(client, topic, partition)
-                        : client.admin().describeTopic(topic).partitions().stream()
-                                .filter(
-                                        each ->
-                                                each.leader().isEmpty()
-                                                        || hasCorruptLeader(
-                                                                client, each.partition()))
-                                .map(each -> new TopicPartition(topic, each.partition()))
-                                .toList();
-        var results = new TreeMap<Integer, SalvageResult>();
+        if (all ? topic != null || partition != null : topic == null) {
+            throw new ParameterException(
+                    command.commandLine(), "specify either TOPIC, or --all without --partition");
+        }
+        var partitions = topic == null ? leaderlessPartitions(client) : partitionsOf(client, topic);
+        var results = new TreeMap<String, Map<Integer, SalvageResult>>();
         var failures = new ArrayList<String>();
         for (var each : partitions) {
             try {
-                results.put(
-                        each.partition(), client.admin().salvagePartition(each, mode(), TIMEOUT));
+                var result = client.admin().salvagePartition(each, mode(), TIMEOUT);
+                results.computeIfAbsent(each.topic(), _ -> new TreeMap<>())
+                        .put(each.partition(), result);
+                if (!isJsonOutput()) {
+                    print(each, result);
+                }
             } catch (ClientException.Rejected e) {
                 failures.add(e.getMessage() + " (" + e.reason() + ")");
             }
         }
         if (isJsonOutput()) {
-            var each = results.entrySet().stream().map(it -> json(it.getKey(), it.getValue()));
+            var topics = results.entrySet().stream().map(it -> json(it.getKey(), it.getValue()));
             out().println(
-                            JsonBuilder.object()
-                                    .put("topic", topic)
-                                    .put("executed", execute)
-                                    .put("partitions", each.toList()));
+                            topic == null
+                                    ? JsonBuilder.object().put("topics", topics.toList())
+                                    : json(topic, results.getOrDefault(topic, Map.of())));
         } else if (partitions.isEmpty()) {
             out().println(
-                            "every partition of "
-                                    + topic
-                                    + " has a leader without known corruption: nothing to salvage");
-        } else {
-            results.forEach(this::print);
+                            topic == null
+                                    ? "every partition has a leader: nothing to salvage"
+                                    : "every partition of "
+                                            + topic
+                                            + " has a leader without known corruption: nothing to"
+                                            + " salvage");
         }
         if (!execute && !results.isEmpty()) {
             out().flush();
@@ -118,12 +133,34 @@ final class SalvageCommand extends ClientCommand {
         }
     }
 
-    private boolean hasCorruptLeader(WeirClient client, int number) {
-        return client
-                .admin()
-                .explainPartition(new TopicPartition(topic, number))
-                .getFindingsList()
-                .stream()
+    private static List<TopicPartition> leaderlessPartitions(WeirClient client) {
+        var partitions = new ArrayList<TopicPartition>();
+        for (var listed : client.admin().listTopics(true)) {
+            for (var each : client.admin().describeTopic(listed.name()).partitions()) {
+                if (each.leader().isEmpty()) {
+                    partitions.add(new TopicPartition(listed.name(), each.partition()));
+                }
+            }
+        }
+        return partitions;
+    }
+
+    private List<TopicPartition> partitionsOf(WeirClient client, String name) {
+        if (partition != null) {
+            return PartitionArgumentResolver.partitions(client, name, partition);
+        }
+        var partitions = new ArrayList<TopicPartition>();
+        for (var each : client.admin().describeTopic(name).partitions()) {
+            var id = new TopicPartition(name, each.partition());
+            if (each.leader().isEmpty() || hasCorruptLeader(client, id)) {
+                partitions.add(id);
+            }
+        }
+        return partitions;
+    }
+
+    private static boolean hasCorruptLeader(WeirClient client, TopicPartition id) {
+        return client.admin().explainPartition(id).getFindingsList().stream()
                 .anyMatch(finding -> finding.getCode() == FindingCode.FINDING_CODE_RECORD_CORRUPT);
     }
 
@@ -136,12 +173,12 @@ final class SalvageCommand extends ClientCommand {
                 : SalvageResult.Mode.EXECUTE;
     }
 
-    private void print(int number, SalvageResult result) {
+    private void print(TopicPartition id, SalvageResult result) {
         out().printf(
                         "%s-%d %s on node %d: the log starts at offset %d, and the next record gets"
                                 + " offset %d%n",
-                        topic,
-                        number,
+                        id.topic(),
+                        id.partition(),
                         execute ? "was salvaged" : "can be salvaged",
                         result.nodeId(),
                         result.logStartOffset(),
@@ -166,6 +203,14 @@ final class SalvageCommand extends ClientCommand {
                             "  not included: the unavailable replicas on nodes "
                                     + result.unavailableNodes());
         }
+    }
+
+    private JsonBuilder json(String name, Map<Integer, SalvageResult> results) {
+        var partitions = results.entrySet().stream().map(it -> json(it.getKey(), it.getValue()));
+        return JsonBuilder.object()
+                .put("topic", name)
+                .put("executed", execute)
+                .put("partitions", partitions.toList());
     }
 
     private static JsonBuilder json(int number, SalvageResult result) {

@@ -4,11 +4,17 @@ package dev.weir.cli;
 import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 
 import dev.weir.broker.TestCluster;
+import dev.weir.client.ClientException;
+import dev.weir.client.ConnectionConfig;
+import dev.weir.client.ConsumerConfig;
+import dev.weir.client.ConsumerRecord;
+import dev.weir.client.Credentials;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
@@ -197,6 +203,80 @@ class DamagedReplicaTest {
         cluster.start(1);
         assertThat(send("key", new byte[1])).isEqualTo(2 + SalvagePlan.END_MARGIN);
         assertThat(keys()).hasSize(2);
+    }
+
+    @Test
+    void soleReplicaWaitsInInternalTopicsUntilOneCommandSalvagesAll() throws IOException {
+        operator = ClusterOperator.initSecureCluster(directory.resolve("cluster"), 1);
+        cluster = operator.cluster();
+        cluster.start(1);
+        var password = Files.writeString(directory.resolve("password"), "right-password");
+        run("topic create t --partitions 1");
+        run("user create alice --password-file " + password);
+        run("user create bob --password-file " + password);
+        sendInTransaction("before");
+        assertThat(consumeInGroup()).isEqualTo("before");
+        failLogin("alice");
+        cluster.stop(1);
+        LogDirectoryIdentity.recordJournal(new RealDisk(), operator.dataDir(1), 7);
+        cluster.start(1);
+        awaitOutput("explain cluster", "'weir topic salvage --all'");
+        assertThat(operator.run("topic salvage t --all").exitCode()).isEqualTo(2);
+        for (var topic :
+                List.of("t", "__consumer_offsets", "__transaction_state", "__weir_audit")) {
+            awaitOutput("topic salvage --all --output json", "\"topic\":\"" + topic + "\"");
+        }
+
+        assertThat(run("topic salvage --all --execute")).contains("t-0 was salvaged");
+
+        awaitOutput("topic salvage --all", "nothing to salvage");
+        sendInTransaction("after");
+        assertThat(consumeInGroup()).isEqualTo("after");
+        failLogin("bob");
+        assertThat(run("cluster audit login_failed")).contains("alice");
+        cluster.stop(1);
+        cluster.start(1);
+        sendInTransaction("later");
+        assertThat(consumeInGroup()).isEqualTo("later");
+        assertThat(awaitOutput("cluster health", "POSSIBLE_DATA_LOSS")).doesNotContain("_OFFLINE");
+    }
+
+    /// Returns the first value that the group has not committed, and commits its position.
+    private String consumeInGroup() {
+        var config =
+                ConsumerConfig.builder("g")
+                        .topics("t")
+                        .autoOffsetReset(StartPosition.EARLIEST)
+                        .build();
+        try (var client = WeirClient.connect(operator.asAdmin());
+                var consumer = client.consumer(config)) {
+            var records = new ArrayList<ConsumerRecord>();
+            await().until(() -> records.addAll(consumer.poll(Duration.ofMillis(100))));
+            consumer.commitSync();
+            return new String(records.getFirst().record().valueBytes(), UTF_8);
+        }
+    }
+
+    /// Returns once the audit log shows the attempt.
+    private void failLogin(String user) throws IOException {
+        var trust = Files.createDirectory(directory.resolve(user));
+        Files.copy(cluster.adminProfile().resolve("ca.crt"), trust.resolve("ca.crt"));
+        var connection =
+                ConnectionConfig.of(cluster.bootstrap())
+                        .withTls(trust)
+                        .withCredentials(Credentials.password(user, "wrong-password"));
+        try (var client = WeirClient.connect(connection)) {
+            assertThatThrownBy(() -> client.admin().listTopics())
+                    .isInstanceOf(ClientException.class);
+        }
+        awaitOutput("cluster audit login_failed", user);
+    }
+
+    private void sendInTransaction(String value) {
+        try (var client = WeirClient.connect(operator.asAdmin());
+                var transactions = client.transactions("id")) {
+            transactions.run(transaction -> transaction.send(ProducerRecord.ofUtf8("t", value)));
+        }
     }
 
     private String run(String line) {

@@ -136,13 +136,19 @@ record UnhealthyPartitionFindings(
                                 facts.configs(),
                                 hasController,
                                 new LeaderReport.Unavailable("the partition has no leader")));
+        boolean mayNeedSalvages =
+                category.size > 1 && example.state().replicas().stream().noneMatch(facts::isFenced);
         return ClusterFinding.broken(
                 HealthCode.PARTITIONS_OFFLINE,
                 Subject.topic(example.topic().name()),
                 category.subject("has no leader", "have no leader") + category.examples(),
                 FindingText.sentence(finding.cause())
                         + " "
-                        + FindingText.sentence(finding.advice()));
+                        + FindingText.sentence(finding.advice())
+                        + (mayNeedSalvages
+                                ? " If files or a journal were lost, 'weir topic salvage --all'"
+                                        + " covers all of these partitions."
+                                : ""));
     }
 
     private static ClusterFinding underMinIsr(
