@@ -176,6 +176,7 @@ class CertCommandTest {
     }
 
     @Test
+    @Tag("long")
     void initSpreadsTheVotersOverTheRacks() {
         var hosts = "10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4";
         assertThat(weir("cluster", "init", "--hosts", hosts, "--racks", "a,b", "--out", root))

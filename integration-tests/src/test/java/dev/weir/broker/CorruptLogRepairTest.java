@@ -15,6 +15,7 @@ import dev.weir.client.WeirClient;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -98,6 +99,7 @@ class CorruptLogRepairTest {
     }
 
     @Test
+    @Tag("long")
     void deletedLogIsRebuiltFromOtherReplicas() throws Exception {
         fill("gone");
         int node = leader("gone") % 3 + 1;

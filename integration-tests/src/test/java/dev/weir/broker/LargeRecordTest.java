@@ -109,6 +109,7 @@ class LargeRecordTest {
     }
 
     @Test
+    @Tag("long")
     void producesRecordOfAlmost32MibThroughFollower() {
         var value = random((32 << 20) - 100);
 

@@ -100,6 +100,7 @@ class FailoverIT {
     }
 
     @Test
+    @Tag("long")
     void killingAllNodesLosesNoRecords() {
         cluster.createTopic(client, "all", 3);
         try (var load = load("all", 3, 0)) {

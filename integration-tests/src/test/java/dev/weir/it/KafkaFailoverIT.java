@@ -23,6 +23,7 @@ class KafkaFailoverIT {
     /// The timeouts that could end a pause are too long to do so, so failover must work without
     /// them. The result does not depend on the speed of the machine.
     @Test
+    @Tag("long")
     void kafkaClientsLoseNoRecordsWhenLeaderIsKilled() {
         var longLagTime =
                 new ProcessCluster.LoopbackEnvironment() {

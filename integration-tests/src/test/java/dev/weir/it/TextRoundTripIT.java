@@ -61,6 +61,7 @@ class TextRoundTripIT {
     }
 
     @Test
+    @Tag("long")
     void printsKeysAndPartitionsInRequestedFormat() {
         node.run("topic", "create", "keyed", "--partitions", "3").assertSucceeded();
 
@@ -92,6 +93,7 @@ class TextRoundTripIT {
     }
 
     @Test
+    @Tag("long")
     void consumeStartsAtOffsetAndStopsAfterCount() {
         node.run("topic", "create", "some", "--partitions", "1").assertSucceeded();
         node.runWithInput("0\n1\n2\n3\n4".getBytes(), "produce", "some").assertSucceeded();

@@ -22,6 +22,7 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.storage.PartitionRegistry;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.lang.reflect.Proxy;
@@ -68,6 +69,7 @@ class TransactionCoordinatorTest {
     }
 
     @Test
+    @Tag("long")
     void shardRefusesCallsAboveItsLimitUntilTheEarlierOnesComplete() {
         var image =
                 ClusterImage.EMPTY.with(

@@ -15,6 +15,7 @@ import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,6 +68,7 @@ class KafkaFuzzTest {
     }
 
     @Test
+    @Tag("long")
     void randomRequestsGetResponseOrCloseConnection() throws Exception {
         var served = servedApis();
         var seeds = new AtomicLong(SEED);

@@ -140,6 +140,7 @@ class ResponseMemoryLimitsTest {
     }
 
     @Test
+    @Tag("long")
     void releasesTheMemoryOfResponsesThatWereSent() {
         // Together, the responses are twice as large as the limit.
         long responses = Runtime.getRuntime().maxMemory() / 75 / 400_000 + 1;

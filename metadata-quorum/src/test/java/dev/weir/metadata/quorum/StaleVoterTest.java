@@ -45,6 +45,7 @@ class StaleVoterTest {
     }
 
     @Test
+    @Tag("long")
     void staleVoterWaitsForVoterWithNewerLogAndThenVotesAgain() throws IOException {
         var backup = backUpAndRestart(1);
         cluster.stop(3);
@@ -120,6 +121,7 @@ class StaleVoterTest {
     }
 
     @Test
+    @Tag("long")
     void cloneAtAnotherAddressIsNotElected() {
         var leader = cluster.leader().quorum();
         int nodeId = leader.identity().nodeId();

@@ -25,6 +25,7 @@ import io.grpc.netty.NettyChannelBuilder;
 
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -213,6 +214,7 @@ class FetchStreamTest {
     }
 
     @Test
+    @Tag("long")
     void rejectsSubscriptionsAboveNodeLimitUntilOthersEnd() {
         var topic = client.createTopic("node-limit", 1);
         var large = subscribe(1, topic, earliest()).toBuilder();

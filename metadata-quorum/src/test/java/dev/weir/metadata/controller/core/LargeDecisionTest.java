@@ -18,6 +18,7 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -53,6 +54,7 @@ class LargeDecisionTest {
     }
 
     @Test
+    @Tag("long")
     void registrationThatAFailoverHasInterruptedIsCompletedByItsRetry() {
         start(5);
         register();
@@ -73,6 +75,7 @@ class LargeDecisionTest {
 
     /// The command and the maintenance after it each change 4,000 partitions at a time.
     @Test
+    @Tag("long")
     void directoryFailureSucceedsWithAHighReplicationFactor() {
         start(20);
 
