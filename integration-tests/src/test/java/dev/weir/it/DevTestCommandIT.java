@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 
 /// Tests `./weir-dev test` in a temporary tree that has the project's POMs and a few sample
 /// sources.
-@Tag("long")
+@Tag("build")
 class DevTestCommandIT {
 
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 /// Tests that packing the same jars in a different directory produces a byte-identical `weir`
 /// binary.
 @Order(1)
-@Tag("long")
+@Tag("build")
 class ReproducibleBinaryIT {
 
     @TempDir Path otherDirectory;
