@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.compaction.CompactionTask;
+import dev.weir.log.compaction.UncertainAborts;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 
@@ -152,6 +153,7 @@ final class LogCleanupPlanner {
             long limitOffset,
             long nowMs,
             boolean mayRemoveTombstones,
+            UncertainAborts uncertainAborts,
             BooleanSupplier mayBegin,
             IntConsumer throttle) {
         var due = segmentsDueForCompaction(limitOffset, nowMs);
@@ -179,6 +181,7 @@ final class LogCleanupPlanner {
                                 log.producers().hasTransactions()
                                         ? Optional.of(log.aborted())
                                         : Optional.empty(),
+                                uncertainAborts,
                                 nowMs,
                                 throttle));
         runningCompaction = run;

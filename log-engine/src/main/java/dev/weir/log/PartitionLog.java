@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.compaction.CompactionTask;
+import dev.weir.log.compaction.UncertainAborts;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.producer.ProducerOwner;
@@ -466,6 +467,8 @@ public final class PartitionLog implements AutoCloseable {
     /// @param mayRemoveTombstones whether expired tombstones may be removed, which requires that
     ///   every replica has them. A replica that has the deleted record but not its tombstone would
     ///   bring the record back.
+    /// @param firstCompleteEpoch see [UncertainAborts]
+    /// @param reopenedEpoch see [UncertainAborts]
     /// @param mayBegin decides whether to start; called only when a compaction is due
     /// @param throttle receives the number of bytes read, and may block to limit the rate
     /// @return a task to run on another thread and then pass to [#complete(CompactionTask)],
@@ -474,9 +477,29 @@ public final class PartitionLog implements AutoCloseable {
             long limitOffset,
             long nowMs,
             boolean mayRemoveTombstones,
+            int firstCompleteEpoch,
+            int reopenedEpoch,
             BooleanSupplier mayBegin,
             IntConsumer throttle) {
-        return cleaner.beginCompaction(limitOffset, nowMs, mayRemoveTombstones, mayBegin, throttle);
+        var uncertain =
+                new UncertainAborts(
+                        directory.quarantine(),
+                        partition,
+                        epochs(),
+                        firstCompleteEpoch,
+                        reopenedEpoch);
+        return cleaner.beginCompaction(
+                limitOffset, nowMs, mayRemoveTombstones, uncertain, mayBegin, throttle);
+    }
+
+    /// Begins a compaction of a partition that has never lost committed records.
+    public Optional<CompactionTask> beginCompaction(
+            long limitOffset,
+            long nowMs,
+            boolean mayRemoveTombstones,
+            BooleanSupplier mayBegin,
+            IntConsumer throttle) {
+        return beginCompaction(limitOffset, nowMs, mayRemoveTombstones, 0, 0, mayBegin, throttle);
     }
 
     /// Installs the segment that a compaction task has prepared, if any. The only disk operations
@@ -571,7 +594,8 @@ public final class PartitionLog implements AutoCloseable {
 
     /// Returns the offset, exclusive, below which this log, or the one that it was copied from, may
     /// have removed tombstones. The log has no record that a tombstone below this offset deletes,
-    /// unless a salvage has set the offset; see [dev.weir.log.salvage.LogRebuilder].
+    /// unless [#requireRecopyIfCompacted] or a salvage has set the offset; see
+    /// [dev.weir.log.salvage.LogRebuilder].
     ///
     /// The offset is durable, and visible here, before a read can miss a tombstone. It exceeds the
     /// log end offset while the log is being copied, and after a salvage. Only a reset lowers it.
@@ -600,6 +624,13 @@ public final class PartitionLog implements AutoCloseable {
     /// @param highWatermark the last one known on this node
     public void inferLostPurgeOffset(long highWatermark) {
         log.inferLostPurgeOffset(highWatermark);
+    }
+
+    /// Raises [#purgeOffset] above the log end offset if compaction may have removed records from
+    /// this log or from one that it was copied from, so that a leader resets the log. Durable on
+    /// return; blocks on disk I/O.
+    public void requireRecopyIfCompacted() {
+        log.requireRecopyIfCompacted();
     }
 
     /// Returns whether a truncation or reset ran out of disk space or file descriptors and must be

@@ -274,6 +274,16 @@ final class SegmentedLog {
         }
     }
 
+    /// See [PartitionLog#requireRecopyIfCompacted].
+    void requireRecopyIfCompacted() {
+        if (config.compaction().isEnabled()
+                && OffsetGaps.endOfGaps(segments.all(), start.offset(), endOffset)
+                        > start.offset()) {
+            compactionFile.raisePurgeOffset(Math.max(compactionFile.purgeOffset(), endOffset) + 1);
+            compactionFile.storePurgeOffset();
+        }
+    }
+
     void updateConfig(LogConfig newConfig) {
         config = newConfig;
         segments.last()

@@ -67,17 +67,21 @@ class PurgeOffsetTest {
     }
 
     @Test
-    void truncationWithinTheCompactedRangeRaisesThePurgeOffsetAboveTheEnd() {
+    void recopyIsRequiredOnceAnUnfinishedPassHasRemovedRecords() {
         fill();
-        keyed.compact(10_000);
+        keyed.log.requireRecopyIfCompacted();
+        assertThat(keyed.log.purgeOffset()).as("without gaps").isZero();
         long endOffset = keyed.log.logEndOffset();
-        fill();
+        var pass =
+                keyed.log
+                        .beginCompaction(endOffset, 20_000, true, () -> true, _ -> {})
+                        .orElseThrow();
+        pass.run();
+        assertThat(keyed.log.complete(pass)).isTrue();
 
-        var _ = keyed.log.truncateTo(endOffset);
-        assertThat(keyed.log.purgeOffset()).isZero();
+        keyed.log.requireRecopyIfCompacted();
 
-        var _ = keyed.log.truncateTo(1);
-        assertThat(afterPowerLoss().purgeOffset()).isGreaterThan(1);
+        assertThat(afterPowerLoss().purgeOffset()).isGreaterThan(endOffset);
     }
 
     @Test

@@ -105,11 +105,6 @@ final class MistakeChecker {
     private Optional<InvariantViolation> lastCopyDestroyed(Set<String> candidates) {
         candidates.removeIf(ledger::isDestroyed);
         ledger.removeExportable(candidates);
-        // A known limit: compaction removes a committed record that was aborted for lack of its
-        // marker. The record must still be readable if no operator is needed.
-        if (candidates.removeIf(workload::wasAbortedAfterCommit)) {
-            cluster.counters().seedsWithCompactedCommit = 1;
-        }
         return violation("LAST_COPY_DESTROYED", "neither readable nor exportable", candidates);
     }
 

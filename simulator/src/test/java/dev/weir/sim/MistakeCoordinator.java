@@ -32,9 +32,6 @@ final class MistakeCoordinator {
     /// The epochs that were committed. Only the last one is used for a verdict.
     private final BitSet committed = new BitSet();
 
-    /// The epochs that a participant has found open, and was told to abort.
-    private final BitSet denied = new BitSet();
-
     private short epoch;
 
     MistakeCoordinator(MistakeCluster cluster) {
@@ -55,11 +52,6 @@ final class MistakeCoordinator {
         var outcomes = new TransactionMessage.Outcomes(id, PRODUCER_ID, List.copyOf(runs));
         int delayMs = cluster.engine().pick(2, 2, 25);
         cluster.leaderOf(id).ifPresent(leader -> send(leader, outcomes, delayMs));
-    }
-
-    /// Returns whether a committed transaction was aborted after its outcome had been forgotten.
-    boolean wasAbortedAfterCommit(ProducerIdentity identity) {
-        return committed.get(identity.epoch()) && denied.get(identity.epoch());
     }
 
     void receive(MistakeProcess from, TransactionMessage.ToCoordinator message) {
@@ -86,9 +78,6 @@ final class MistakeCoordinator {
                         .findFirst()
                         .map(OutcomeRun::isCommitted)
                         .orElse(query.epoch() == epoch - 1 && committed.get(query.epoch()));
-        if (query.isOpen() && !isCommitted) {
-            denied.set(query.epoch());
-        }
         return new TransactionMessage.Denial(TransactionRejection.EPOCH_ENDED, isCommitted);
     }
 

@@ -14,7 +14,6 @@ final class MistakeCounters extends SimulationCounters {
     long seedsWithDestroyedRecord;
     long seedsReadableDespiteDamage;
     long seedsWithQuarantine;
-    long seedsWithCompactedCommit;
     long healthySeeds;
     long rollbacks;
     long haltedVoters;

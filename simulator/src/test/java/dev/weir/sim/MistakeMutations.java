@@ -61,12 +61,12 @@ final class MistakeMutations {
                                     "open.purgeOffset() != leaderPurgeOffset",
                                     "false")
                             .withLikelySeed(15),
-                    inLog(
-                                    "a log is continued after a truncation of its compacted range",
+                    new Mutation(
+                                    "a compacted log is continued after losing committed records",
                                     "REPLICAS_DIFFER",
-                                    "compaction/CompactionCheckpoint",
-                                    "if (endOffset < state.cleanedEndOffset())",
-                                    "if (false)")
+                                    REPLICA + "recovery/RecordDisposer.java",
+                                    "log.requireRecopyIfCompacted();",
+                                    "")
                             .withLikelySeed(15),
                     inLog(
                                     "a marker is removed although the next one has another outcome",

@@ -10,7 +10,6 @@ import dev.weir.replica.ProduceListener;
 import dev.weir.replica.ProduceParams;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceOutcome;
-import dev.weir.replica.core.ProducerIdentity;
 
 import org.jspecify.annotations.Nullable;
 
@@ -57,8 +56,8 @@ final class MistakeWorkload {
     /// The last value that was committed for each key of the transactional topic.
     private final Map<String, String> committedByKey = new HashMap<>();
 
-    /// By value, the transaction of each transactional record.
-    private final Map<String, ProducerIdentity> transactions = new HashMap<>();
+    /// The values of the transactional records.
+    private final Set<String> transactions = new HashSet<>();
 
     private final Set<String> aborted = new HashSet<>();
 
@@ -86,17 +85,11 @@ final class MistakeWorkload {
     }
 
     boolean isTransactional(String value) {
-        return transactions.containsKey(value);
+        return transactions.contains(value);
     }
 
     boolean isAborted(String value) {
         return aborted.contains(value);
-    }
-
-    /// Returns whether a leader has aborted a committed record whose marker it lacked.
-    boolean wasAbortedAfterCommit(String value) {
-        var identity = transactions.get(value);
-        return identity != null && cluster.coordinator().wasAbortedAfterCommit(identity);
     }
 
     /// Returns the partition of a topic that has only one, if the topic exists.
@@ -217,7 +210,7 @@ final class MistakeWorkload {
     private CompletableFuture<Boolean> beginTransaction(
             TopicIdPartition id, String key, String value) {
         var identity = cluster.coordinator().identity();
-        transactions.put(value, identity);
+        transactions.add(value);
         var batch = batch(key, value).producer(identity.producerId(), identity.epoch(), 0);
         return produce(id, batch.transactional(), value, () -> {});
     }

@@ -269,9 +269,6 @@ public final class CompactionCheckpoint {
     /// Prepares for a truncation: resolves the pending swap and prevents running compactions from
     /// planning another. Blocks on disk I/O if the state changes.
     ///
-    /// A truncation within the compacted range raises the purge offset to the end of that range, so
-    /// that the log is copied again. It may lack records that only the truncated ones had replaced.
-    ///
     /// @param endOffset the new log end offset; records appended from here on count as not
     ///   compacted
     public void beginGeneration(long endOffset) {
@@ -280,11 +277,6 @@ public final class CompactionCheckpoint {
             generation++;
             resolveSwap();
             var truncated = state.truncatedTo(endOffset);
-            if (endOffset < state.cleanedEndOffset()) {
-                truncated =
-                        truncated.withPurgeOffset(
-                                Math.max(state.purgeOffset(), state.cleanedEndOffset()));
-            }
             if (!truncated.equals(state)) {
                 write(truncated);
             }

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongPredicate;
 
@@ -51,6 +52,7 @@ public final class CompactionTask implements Runnable {
     ///   kept even if it becomes empty, so that followers can rebuild the producer's sequence
     ///   numbers.
     /// @param aborted the log's aborted transactions; empty if it has never had a transaction
+    /// @param uncertainAborts keeps the aborted records that may have been committed
     /// @param nowMs the wall-clock time
     /// @param throttle receives the number of bytes read, and may block to limit the rate
     public record Parameters(
@@ -61,6 +63,7 @@ public final class CompactionTask implements Runnable {
             long deleteRetentionMs,
             LongPredicate producerLastOffsets,
             Optional<AbortedIndex> aborted,
+            UncertainAborts uncertainAborts,
             long nowMs,
             IntConsumer throttle) {}
 
@@ -90,6 +93,9 @@ public final class CompactionTask implements Runnable {
 
     /// The number of leading segments of the pass that have been released.
     private int releasedCount;
+
+    /// The leader epoch of the first uncertain abort in the group that was written last, or -1.
+    private int uncertainEpoch = -1;
 
     private long scannedEndOffset;
     private long removedRecords;
@@ -190,6 +196,15 @@ public final class CompactionTask implements Runnable {
             }
             var isPlanned = false;
             try {
+                if (uncertainEpoch >= 0) {
+                    parameters
+                            .uncertainAborts()
+                            .keep(
+                                    group.getFirst().baseOffset(),
+                                    uncertainEpoch,
+                                    sink -> readUncertainAborts(group, sink),
+                                    parameters.nowMs());
+                }
                 isPlanned = checkpoint.planSwap(generation, swap, purgeOffset);
             } finally {
                 if (!isPlanned) {
@@ -261,6 +276,25 @@ public final class CompactionTask implements Runnable {
                 && parameters.aborted().orElse(AbortedIndex.EMPTY).contains(batch);
     }
 
+    private boolean isUncertainAbort(RecordBatch batch) {
+        return parameters
+                .uncertainAborts()
+                .contains(batch, parameters.aborted().orElse(AbortedIndex.EMPTY));
+    }
+
+    private void readUncertainAborts(List<LogSegment> group, Consumer<RecordBatch> sink) {
+        for (var segment : group) {
+            var window = new BufferedBatchReader(segment.file(), segment.sizeBytes());
+            for (var position = 0; position < segment.sizeBytes(); ) {
+                var batch = readBatch(segment, window, position);
+                position += batch.sizeBytes();
+                if (isUncertainAbort(batch)) {
+                    sink.accept(batch);
+                }
+            }
+        }
+    }
+
     // Rewriting segments
 
     /// Groups adjacent segments up to the maximum segment size. Segments beyond the offset map are
@@ -297,6 +331,7 @@ public final class CompactionTask implements Runnable {
         var isDone = false;
         try {
             var changedBefore = changedBatches;
+            uncertainEpoch = -1;
             for (var segment : group) {
                 write(segment, cleaned, segment == group.getLast());
             }
@@ -335,6 +370,9 @@ public final class CompactionTask implements Runnable {
     }
 
     private void writeRecords(RecordBatch batch, CleanedSegment cleaned, boolean isBoundary) {
+        if (uncertainEpoch < 0 && isUncertainAbort(batch)) {
+            uncertainEpoch = batch.leaderEpoch();
+        }
         var retained = isAborted(batch) ? RecordBatchFilter.withoutRecords(batch) : filter(batch);
         removedRecords += batch.recordCount() - retained.recordCount();
         if (retained.recordCount() < batch.recordCount() || batch.isTransactional()) {

@@ -19,10 +19,12 @@ public record QuarantineEntry(
     /// the API.
     @StableConstants
     public enum Reason {
-        /// A follower truncated or reset its log after an unclean election.
+        /// A follower truncated or reset its log after an unclean election, or compaction removed a
+        /// transaction whose commit marker that election may have lost.
         TRUNCATED,
         /// A follower gave up records that a restarted leader lacked, and that no replica knew to
-        /// be committed. Such an entry needs no attention, and expires.
+        /// be committed, or compaction removed a transaction that such a leader aborted. Such an
+        /// entry needs no attention, and expires.
         PRESUMED_UNCOMMITTED,
         /// The log was too corrupt to open, a salvage replaced it, or the journal could not be
         /// replayed into it.

@@ -10,6 +10,7 @@ import dev.weir.log.disk.Disk;
 import dev.weir.log.quarantine.QuarantineEntry.Reason;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentInfo;
+import dev.weir.record.RecordBatch;
 
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /// The quarantine of one data directory. Each entry is a directory named `<partition>.<milliseconds
@@ -163,12 +165,53 @@ public final class QuarantinedLogs {
             Reason reason,
             Optional<ReplacedLog.Origin> origin,
             long nowMs) {
+        return addStaged(
+                partition,
+                reason,
+                nowMs,
+                staging -> {
+                    new LogTailCopier(disk, staging).copy(segments, offset);
+                    origin.ifPresent(it -> ReplacedLog.write(disk, staging, it));
+                });
+    }
+
+    /// Adds single batches as an entry. Durable on return; a failure or a crash adds nothing.
+    ///
+    /// @param baseOffset at most the offset of the first batch
+    /// @param source passes the batches to its argument, in offset order
+    /// @throws LogException.DiskFullException if they do not fit
+    public void addBatches(
+            TopicIdPartition partition,
+            long baseOffset,
+            Consumer<Consumer<RecordBatch>> source,
+            Reason reason,
+            long nowMs) {
+        var name = SegmentFileNames.of(baseOffset, SegmentFileNames.LOG);
+        var _ =
+                addStaged(
+                        partition,
+                        reason,
+                        nowMs,
+                        staging -> {
+                            try (var file = disk.create(staging.resolve(name))) {
+                                source.accept(batch -> file.write(file.sizeBytes(), batch.bytes()));
+                                file.flush();
+                            }
+                            disk.syncDirectory(staging);
+                        });
+    }
+
+    private Path addStaged(
+            TopicIdPartition partition, Reason reason, long nowMs, Consumer<Path> writer) {
         // The next start deletes a directory with this suffix.
-        var staging = unusedPath(partition, nowMs, SegmentFileNames.DELETED);
-        disk.createDirectories(staging);
+        Path staging;
+        // A compaction and a truncation of one partition can get here at the same time.
+        synchronized (this) {
+            staging = unusedPath(partition, nowMs, SegmentFileNames.DELETED);
+            disk.createDirectories(staging);
+        }
         try {
-            new LogTailCopier(disk, staging).copy(segments, offset);
-            origin.ifPresent(it -> ReplacedLog.write(disk, staging, it));
+            writer.accept(staging);
             return publish(staging, partition, reason, nowMs);
         } catch (LogException.DiskFullException | LogException.ResourcesExhaustedException e) {
             if (disk.exists(staging)) {

@@ -43,6 +43,9 @@ public final class RecordDisposer {
     /// Records from before `reopenedEpoch` are only presumed to be uncommitted, because that
     /// leader's disk may have lost them unnoticed. They are kept until [#deleteExpired].
     ///
+    /// If the records may have been committed, compaction may have removed earlier ones in their
+    /// favor, which the leader still serves. A compacted log must then be copied again.
+    ///
     /// @param reopenedEpoch see [dev.weir.replica.core.PartitionAssignment#reopenedEpoch]
     /// @return the new log end offset; see [PartitionLog#truncateTo]
     public static long truncate(
@@ -60,6 +63,9 @@ public final class RecordDisposer {
                 keepPresumedUncommitted(log, offset, nowMs);
             } else {
                 quarantineUnless(evidence, log, offset, nowMs);
+            }
+            if (evidence.isEmpty()) {
+                log.requireRecopyIfCompacted();
             }
         }
         return log.truncateTo(offset);

@@ -38,17 +38,28 @@ final class LogCleanupCoordinator {
     /// @param expiryMs the wall-clock time against which ages are measured; empty if the clock is
     ///   not trusted
     /// @param mayRemoveTombstones whether every replica has the tombstones that are in the log
+    /// @param firstCompleteEpoch see [dev.weir.log.compaction.UncertainAborts]
+    /// @param reopenedEpoch see [dev.weir.log.compaction.UncertainAborts]
     /// @return whether the log start offset advanced
     boolean maybeStart(
             long deletedEnd,
             long removableEnd,
             long committedEnd,
             OptionalLong expiryMs,
-            boolean mayRemoveTombstones) {
+            boolean mayRemoveTombstones,
+            int firstCompleteEpoch,
+            int reopenedEpoch) {
         // At time 0 nothing has expired, but size-based retention still applies.
         var hasAdvanced = retention.advanceLogStart(deletedEnd, removableEnd, expiryMs.orElse(0));
         // Compaction needs a trusted clock, because it removes tombstones by age.
-        expiryMs.ifPresent(wallMs -> compactor.begin(committedEnd, wallMs, mayRemoveTombstones));
+        expiryMs.ifPresent(
+                wallMs ->
+                        compactor.begin(
+                                committedEnd,
+                                wallMs,
+                                mayRemoveTombstones,
+                                firstCompleteEpoch,
+                                reopenedEpoch));
         return hasAdvanced;
     }
 

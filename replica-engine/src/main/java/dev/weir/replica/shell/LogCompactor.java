@@ -62,7 +62,14 @@ final class LogCompactor {
     ///
     /// @param committedEnd the limit for compaction, exclusive
     /// @param mayRemoveTombstones whether every replica has the tombstones that are in the log
-    void begin(long committedEnd, long wallMs, boolean mayRemoveTombstones) {
+    /// @param firstCompleteEpoch see [dev.weir.log.compaction.UncertainAborts]
+    /// @param reopenedEpoch see [dev.weir.log.compaction.UncertainAborts]
+    void begin(
+            long committedEnd,
+            long wallMs,
+            boolean mayRemoveTombstones,
+            int firstCompleteEpoch,
+            int reopenedEpoch) {
         if (state != State.IDLE || isCancelled) {
             return;
         }
@@ -70,6 +77,8 @@ final class LogCompactor {
                         committedEnd,
                         wallMs,
                         mayRemoveTombstones,
+                        firstCompleteEpoch,
+                        reopenedEpoch,
                         this::acquireSlot,
                         new Throttle())
                 .ifPresent(this::runStep);

@@ -436,7 +436,9 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 replica.removableEnd(),
                 committedEnd,
                 expiryMs,
-                allInSync)) {
+                allInSync,
+                replica.firstCompleteEpoch(),
+                replica.reopenedEpoch())) {
             pushStreams.forcePushAll();
         }
         if (log.isDeletionAwaitingFlush()) {

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.compaction;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.LogException;
+import dev.weir.log.epoch.LeaderEpochHistory;
+import dev.weir.log.producer.AbortedIndex;
+import dev.weir.log.quarantine.QuarantineEntry.Reason;
+import dev.weir.log.quarantine.QuarantinedLogs;
+import dev.weir.record.RecordBatch;
+
+import java.util.function.Consumer;
+
+/// Identifies the aborted records that may have been committed, and quarantines them before
+/// compaction removes them.
+///
+/// A leader that has lost a commit marker aborts the transaction if the coordinator no longer knows
+/// the outcome. The log does not record that cause, so every abort counts that a later leader wrote
+/// for records from before a possible loss.
+///
+/// Thread-safe. The methods may block on disk I/O.
+///
+/// @param firstCompleteEpoch the epoch from which every leader is known to have had all committed
+///   records
+/// @param reopenedEpoch the last epoch whose leader may have read its log from disk, which may have
+///   lost markers unnoticed. Records that are only older than this epoch are presumed uncommitted.
+public record UncertainAborts(
+        QuarantinedLogs quarantine,
+        TopicIdPartition partition,
+        LeaderEpochHistory epochs,
+        int firstCompleteEpoch,
+        int reopenedEpoch) {
+
+    /// Returns whether a batch has such records.
+    boolean contains(RecordBatch batch, AbortedIndex aborted) {
+        int epoch = batch.leaderEpoch();
+        return epoch < Math.max(firstCompleteEpoch, reopenedEpoch)
+                && batch.isTransactional()
+                && !batch.isControl()
+                && batch.recordCount() > 0
+                && aborted.overlapping(batch.baseOffset(), batch.nextOffset()).stream()
+                        .filter(it -> it.contains(batch))
+                        .anyMatch(it -> epochs.epochAt(it.markerOffset()).orElse(0) > epoch);
+    }
+
+    /// Adds batches to the quarantine; see [QuarantinedLogs#addBatches].
+    ///
+    /// @param firstEpoch the leader epoch of the first batch
+    void keep(long baseOffset, int firstEpoch, Consumer<Consumer<RecordBatch>> source, long nowMs) {
+        var reason =
+                firstEpoch < firstCompleteEpoch ? Reason.TRUNCATED : Reason.PRESUMED_UNCOMMITTED;
+        try {
+            quarantine.addBatches(partition, baseOffset, source, reason, nowMs);
+        } catch (LogException.DiskFullException e) {
+            // Every power loss can leave presumed records, so they must not stop compaction.
+            if (reason == Reason.TRUNCATED) {
+                throw e;
+            }
+        }
+    }
+}
