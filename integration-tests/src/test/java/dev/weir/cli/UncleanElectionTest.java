@@ -164,13 +164,36 @@ class UncleanElectionTest {
                 assertThat(client.admin().listGroupOffsets(each.getKey(), Set.of()).values())
                         .containsExactly(each.getValue());
                 var described = client.admin().describeGroup(each.getKey()).partitions().getFirst();
-                assertThat(described.committedOffset()).hasValue(stored);
+                assertThat(described.committedOffset()).hasValue(each.getValue());
             }
             consume("ahead", 1);
             assertThat(client.admin().listGroupOffsets("ahead", Set.of()).values())
                     .containsExactly(4L);
         }
         assertThat(explain()).contains("reset the consumer groups");
+    }
+
+    /// Sarama commits leader epoch 0, whatever the epoch of the record.
+    @Test
+    void constantEpochOfACommitRewindsNoConsumerAfterACleanElection() throws Exception {
+        produce(2);
+        operator.run("cluster reassign t --partition 0 --to 3,2 --wait").succeeded();
+        operator.run("cluster elect-leaders --topic t");
+        awaitExplanation("node 3 leads");
+        produce(3);
+        Map<String, Object> config =
+                Map.of("bootstrap.servers", operator.address(1, Listener.CLIENT).toString());
+        try (var admin = Admin.create(config)) {
+            var commit = new OffsetAndMetadata(4, Optional.of(0), "");
+            admin.alterConsumerGroupOffsets("constant", Map.of(new TopicPartition("t", 0), commit))
+                    .all()
+                    .get();
+        }
+
+        try (var client = WeirClient.connect(cluster.bootstrap());
+                var consumer = client.consumer(manual("constant"))) {
+            assertThat(poll(consumer::poll, 1)).containsExactly(4L);
+        }
     }
 
     private static long firstOffsetOfKafkaConsumer(

@@ -12,8 +12,10 @@ import org.slf4j.LoggerFactory;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +30,10 @@ import java.util.concurrent.ConcurrentHashMap;
 /// no epoch, or if the leader is unavailable, so that one partition cannot stop a whole group. The
 /// consumer also receives the epoch, with which it has the leader validate the offset before it
 /// reads.
+///
+/// The epoch is omitted if the partition has a leader and no later unclean epoch. Some Kafka
+/// clients commit a constant epoch, and a consumer that took over their group would move back to
+/// its end.
 ///
 /// Thread-safe; never blocks. Results do not fail, and are complete on return unless a leader must
 /// be asked.
@@ -57,18 +63,37 @@ public final class CommittedOffsetValidator {
         var epochs = new HashMap<TopicIdPartition, Integer>();
         offsets.forEach(
                 (id, offset) -> offset.leaderEpoch().ifPresent(epoch -> epochs.put(id, epoch)));
-        return epochEnds(group, epochs).thenApply(ends -> limit(offsets, ends));
+        var unaffected = unaffected(epochs);
+        return epochEnds(group, epochs).thenApply(ends -> limit(offsets, ends, unaffected));
     }
 
     private static SortedMap<TopicIdPartition, CommittedOffset> limit(
             SortedMap<TopicIdPartition, CommittedOffset> offsets,
-            Map<TopicIdPartition, Long> ends) {
-        if (ends.isEmpty()) {
+            Map<TopicIdPartition, Long> ends,
+            Set<TopicIdPartition> unaffected) {
+        if (ends.isEmpty() && unaffected.isEmpty()) {
             return offsets;
         }
         var limited = new TreeMap<>(offsets);
-        limited.replaceAll((id, offset) -> offset.atMost(ends.getOrDefault(id, Long.MAX_VALUE)));
+        limited.replaceAll(
+                (id, offset) ->
+                        unaffected.contains(id)
+                                ? offset.withoutEpoch()
+                                : offset.atMost(ends.getOrDefault(id, Long.MAX_VALUE)));
         return limited;
+    }
+
+    /// Returns the partitions that have a leader, and no unclean election after the given epoch.
+    private Set<TopicIdPartition> unaffected(Map<TopicIdPartition, Integer> epochs) {
+        var topics = metadata.image().topics();
+        var unaffected = new HashSet<TopicIdPartition>();
+        epochs.forEach(
+                (id, epoch) ->
+                        topics.partition(id)
+                                .filter(state -> state.leader().isPresent())
+                                .filter(state -> epoch >= state.uncleanEpoch())
+                                .ifPresent(_ -> unaffected.add(id)));
+        return unaffected;
     }
 
     /// Returns the assignment with the offsets at which its member resumes.
@@ -77,7 +102,8 @@ public final class CommittedOffsetValidator {
         for (var each : assigned.partitions()) {
             each.committedEpoch().ifPresent(epoch -> epochs.put(each.partition(), epoch));
         }
-        return epochEnds(group, epochs).thenApply(assigned::withOffsetsAtMost);
+        var withoutEpochs = assigned.withoutEpochsOf(unaffected(epochs));
+        return epochEnds(group, epochs).thenApply(withoutEpochs::withOffsetsAtMost);
     }
 
     /// Returns the end offsets of those epochs that an unclean election has followed.

@@ -166,6 +166,11 @@ public final class GroupService {
     public CompletableFuture<VisibleGroup> describeLocal(String group, RequestContext caller) {
         return router.authorize(caller, Operation.DESCRIBE, group)
                 .thenCompose(_ -> router.snapshot(group, caller))
+                .thenCompose(
+                        found ->
+                                validator
+                                        .validate(group, found.offsets())
+                                        .thenApply(found::withOffsets))
                 .thenApply(
                         found ->
                                 VisibleGroup.of(

@@ -28,6 +28,11 @@ public record CommittedOffset(
         return new CommittedOffset(Math.min(offset, limit), leaderEpoch, metadata, committedAtMs);
     }
 
+    /// Returns this commit without its leader epoch.
+    public CommittedOffset withoutEpoch() {
+        return new CommittedOffset(offset, metadata, committedAtMs);
+    }
+
     CommittedOffset committedAt(long wallMs) {
         return new CommittedOffset(offset, leaderEpoch, metadata, wallMs);
     }

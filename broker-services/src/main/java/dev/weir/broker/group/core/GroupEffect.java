@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 
@@ -58,6 +59,19 @@ public sealed interface GroupEffect extends CoordinatorShard.Effect {
                             .toList();
             return new Assigned(recipient, memberId, epoch, limited, isStandby);
         }
+
+        /// Returns this assignment without the committed leader epochs of some partitions.
+        public Assigned withoutEpochsOf(Set<TopicIdPartition> ids) {
+            var changed =
+                    partitions.stream()
+                            .map(
+                                    each ->
+                                            ids.contains(each.partition())
+                                                    ? each.withoutEpoch()
+                                                    : each)
+                            .toList();
+            return new Assigned(recipient, memberId, epoch, changed, isStandby);
+        }
     }
 
     /// One partition of an assignment.
@@ -73,6 +87,15 @@ public sealed interface GroupEffect extends CoordinatorShard.Effect {
             OptionalLong committedOffset,
             OptionalInt committedEpoch,
             boolean isCreatedAfterSubscription) {
+
+        private AssignedPartition withoutEpoch() {
+            return new AssignedPartition(
+                    topic,
+                    partition,
+                    committedOffset,
+                    OptionalInt.empty(),
+                    isCreatedAfterSubscription);
+        }
 
         private AssignedPartition atMost(long limit) {
             return committedOffset.orElse(-1) <= limit

@@ -98,4 +98,18 @@ public record GroupSnapshot(
                 || classic.state() == ClassicGroupState.COMPLETING_REBALANCE
                 || members.stream().anyMatch(Member::isReconciling);
     }
+
+    /// Returns this snapshot with other committed offsets.
+    public GroupSnapshot withOffsets(SortedMap<TopicIdPartition, CommittedOffset> other) {
+        return new GroupSnapshot(
+                name,
+                assignor,
+                members,
+                subscribed,
+                other,
+                pendingOffsets,
+                idleSinceMs,
+                classic,
+                isConsumerProtocol);
+    }
 }
