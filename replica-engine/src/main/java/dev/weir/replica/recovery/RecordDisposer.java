@@ -59,13 +59,13 @@ public final class RecordDisposer {
             int epoch = log.epochs().epochAt(offset).orElse(0);
             var evidence =
                     DeletionEvidence.forTruncation(offset, epoch, highWatermark, uncleanEpoch);
+            if (evidence.isEmpty()) {
+                log.requireRecopyIfCompacted();
+            }
             if (evidence.isPresent() && epoch < reopenedEpoch) {
                 keepPresumedUncommitted(log, offset, nowMs);
             } else {
                 quarantineUnless(evidence, log, offset, nowMs);
-            }
-            if (evidence.isEmpty()) {
-                log.requireRecopyIfCompacted();
             }
         }
         return log.truncateTo(offset);
