@@ -127,6 +127,7 @@ final class LogFlush implements FlushTicket {
     public void run() {
         try {
             compactionFile.storePurgeOffset();
+            compactionFile.createRequestedFile();
             if (scope.parts().stream().anyMatch(part -> part.sealed() && part.entryDirty())) {
                 // Recovery takes a sealed sidecar as proof that its segment was durable.
                 files.syncEntries(false);

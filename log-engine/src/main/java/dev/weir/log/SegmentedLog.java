@@ -277,7 +277,7 @@ final class SegmentedLog {
     /// See [PartitionLog#requireRecopyIfCompacted].
     void requireRecopyIfCompacted() {
         if (config.compaction().isEnabled()
-                && OffsetGaps.endOfGaps(segments.all(), start.offset(), endOffset)
+                && OffsetGaps.endOfGaps(segments.all(), start.offset(), endOffset, Long.MAX_VALUE)
                         > start.offset()) {
             compactionFile.raisePurgeOffset(Math.max(compactionFile.purgeOffset(), endOffset) + 1);
             compactionFile.storePurgeOffset();
@@ -505,6 +505,12 @@ final class SegmentedLog {
                         epochs,
                         pendingSnapshots,
                         canJournalFlush());
+        if (!compactionFile.isStored()
+                && config.compaction().isEnabled()
+                && OffsetGaps.isSlowToSearch(segments.all())) {
+            // Otherwise the next start could not tell this log from one that has lost the file.
+            compactionFile.requestFile();
+        }
         var flush = new LogFlush(scope, files, stateFiles, compactionFile, isCoveredByVolume);
         flushInFlight = flush;
         return Optional.of(flush);

@@ -196,6 +196,18 @@ class PurgeOffsetTest {
     }
 
     @Test
+    void largeLogThatWasNeverCompactedHasACheckpoint() {
+        var file = fixture.partitionPath().resolve("compaction");
+        replicate(0);
+        assertThat(disk.exists(file)).isFalse();
+
+        replicate(LongStream.range(1, 20_000).toArray());
+
+        assertThat(disk.exists(file)).isTrue();
+        assertThat(afterPowerLoss().purgeOffset()).isZero();
+    }
+
+    @Test
     void inferenceSucceedsOnAFullDisk() {
         replicate(0, 9, 10);
         disk.limitTo(0);

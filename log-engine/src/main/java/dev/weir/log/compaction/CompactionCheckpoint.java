@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.compaction;
 
+import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.CheckpointFile;
 import dev.weir.log.compaction.CompactionState.Pass;
 import dev.weir.log.compaction.CompactionState.Swap;
@@ -27,8 +28,9 @@ import java.util.concurrent.locks.ReentrantLock;
 /// A truncation of the log ends a pending swap: it is rolled back if step 3 has not begun, and
 /// completed if step 3 is done.
 ///
-/// Thread-safe. [#purgeOffset], [#raisePurgeOffset], [#hasUnstoredPurgeOffset], [#isPlanned],
-/// [#markSwapStarted] and [#markSwapApplied] are called by the log's writer and never block.
+/// Thread-safe. [#purgeOffset], [#raisePurgeOffset], [#hasUnstoredPurgeOffset], [#requestFile],
+/// [#isPlanned], [#markSwapStarted] and [#markSwapApplied] are called by the log's writer and never
+/// block.
 public final class CompactionCheckpoint {
 
     private static final String NAME = "compaction";
@@ -39,6 +41,7 @@ public final class CompactionCheckpoint {
     private final ReentrantLock lock = new ReentrantLock();
     private volatile CompactionState state;
     private volatile boolean isStored;
+    private volatile boolean isFileRequested;
 
     /// A lower bound for the purge offset, which [#state] may not have yet. Only the log's writer
     /// assigns it.
@@ -148,6 +151,22 @@ public final class CompactionCheckpoint {
     public void storePurgeOffset() {
         if (hasUnstoredPurgeOffset()) {
             store();
+        }
+    }
+
+    /// Makes the next [#createRequestedFile] write the file, even if it has no content yet.
+    public void requestFile() {
+        isFileRequested = true;
+    }
+
+    /// Writes the file if it was requested and is missing, unless the disk is full.
+    public void createRequestedFile() {
+        if (isFileRequested && !isStored) {
+            try {
+                store();
+            } catch (LogException.DiskFullException _) {
+                // The next flush tries again.
+            }
         }
     }
 

@@ -46,7 +46,7 @@ public final class OffsetGaps {
 
     /// Like [#endOfGaps(List, long, long)], with a given limit in bytes.
     public static long endOfGaps(
-            List<LogSegment> segments, long fromOffset, long highWatermark, int maxBytes) {
+            List<LogSegment> segments, long fromOffset, long highWatermark, long maxBytes) {
         long end = fromOffset;
         long remainingBytes = maxBytes;
         for (var segment : segments.reversed()) {
