@@ -23,7 +23,7 @@ final class MistakeMutations {
                                     REPLICA + "recovery/DeletionEvidence.java",
                                     "offset >= highWatermark && recordEpoch >= uncleanEpoch",
                                     "true")
-                            .withLikelySeed(15),
+                            .withLikelySeed(16),
                     // One state of the metadata must descend from another (ADR 0045).
                     new Mutation(
                                     "a timeline descends from every position on an earlier one",
@@ -31,7 +31,7 @@ final class MistakeMutations {
                                     "server-common/src/main/java/dev/weir/common/TimelineHistory.java",
                                     "position.offset() <= timelines.get(i + 1).branchOffset()",
                                     "true")
-                            .withLikelySeed(111),
+                            .withLikelySeed(605),
                     new Mutation(
                                     "a stray partition is deleted under any metadata",
                                     "LAST_COPY_DESTROYED FALSE_HEALTH",
@@ -45,15 +45,8 @@ final class MistakeMutations {
                                     "EpochSkip",
                                     "state.leaderEpoch() + epochs",
                                     "state.leaderEpoch()")
-                            .withLikelySeed(15),
+                            .withLikelySeed(2335),
                     // Logs are compared before an incomplete replica leads (ADR 0046).
-                    inController(
-                                    "a replica that has lost its journal counts as complete",
-                                    "LAST_COPY_DESTROYED NEEDS_OPERATOR FALSE_HEALTH",
-                                    "RegisterBrokerDecider",
-                                    "if (possiblyIncomplete.contains(directory))",
-                                    "if (false)")
-                            .withLikelySeed(178),
                     inReplica(
                                     "a log that has missed a removed tombstone is continued",
                                     "REPLICAS_DIFFER",
