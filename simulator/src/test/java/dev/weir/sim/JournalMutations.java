@@ -44,7 +44,7 @@ final class JournalMutations {
                             .withLikelySeed(113),
                     inLog(
                             "a segment is sealed without flushing its journaled batches",
-                            "LOST RECOVERY",
+                            "LOST RECOVERY CONTENT",
                             "segment/SegmentFlush",
                             "if (!segment.isFlushedTo(end) || entryDirty)",
                             "if (unflushedBytes > 0 || entryDirty)"),
