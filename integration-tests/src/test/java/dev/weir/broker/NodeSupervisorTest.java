@@ -34,6 +34,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -120,6 +121,27 @@ class NodeSupervisorTest {
 
         assertThat(directories.shortages()).hasSize(1);
         assertThat(directories.prepareRestart(disk)).isFalse();
+    }
+
+    @Test
+    void restartWaitsForAHungFlush() throws Exception {
+        startWithFullExtraDirectory();
+        var directories = supervisor.node().directories();
+        var config = ProducerConfig.DEFAULT.withDeliveryTimeout(Duration.ofSeconds(1));
+        disk.flushGate = new CompletableFuture<>();
+        try (var client = WeirClient.connect(address());
+                var producer = client.producer(config)) {
+            var _ = producer.send(record(0, "unacknowledged"));
+            var _ = producer.send(record(1, "unacknowledged"));
+            await("a flush hangs").until(() -> directories.oldestFlushMs() > 1_500);
+
+            assertThat(directories.prepareRestart(new RealDisk())).isFalse();
+        } finally {
+            disk.flushGate.complete(null);
+        }
+
+        disk.free();
+        awaitRestart();
     }
 
     private Path startWithFullExtraDirectory() throws Exception {
@@ -251,6 +273,7 @@ class NodeSupervisorTest {
         volatile Path withoutMarkers;
         volatile Path withoutFlushes;
         volatile IOException flushError;
+        volatile CompletableFuture<Void> flushGate = CompletableFuture.completedFuture(null);
 
         FullDisk() {
             super(new RealDisk());
@@ -290,6 +313,7 @@ class NodeSupervisorTest {
 
         @Override
         public void flush() {
+            disk.flushGate.join();
             if (disk.fails(path(), disk.withoutFlushes)) {
                 throw new LogException.DiskFailedException(path(), "flush", disk.flushError);
             }

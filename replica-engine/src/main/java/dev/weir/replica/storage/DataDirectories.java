@@ -39,6 +39,9 @@ public final class DataDirectories implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectories.class);
 
+    /// The age from which a flush may belong to a hung disk.
+    private static final long HUNG_FLUSH_MS = 1_000;
+
     private final DataDirectory main;
 
     /// The open directories, the main one first.
@@ -286,6 +289,10 @@ public final class DataDirectories implements AutoCloseable {
     ///
     /// @param disk gives access to the directories, which reject all writes after a failure
     public boolean prepareRestart(Disk disk) {
+        if (oldestFlushMs() > HUNG_FLUSH_MS) {
+            // The directory could not be closed, so the process would have to exit.
+            return false;
+        }
         var ended = shortages().stream().filter(shortage -> shortage.prepareReopen(disk)).toList();
         if (main.logs().failure().isPresent()) {
             return main.shortage().filter(ended::contains).isPresent();
