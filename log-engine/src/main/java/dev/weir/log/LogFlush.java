@@ -74,7 +74,7 @@ final class LogFlush implements FlushTicket {
     /// On its own, a first flush syncs several files and two directories for only a few bytes.
     @Override
     public boolean canGroupFlush() {
-        return isCoveredByVolume && isFirst() && !compactionFile.hasUnstoredPurgeOffset();
+        return isCoveredByVolume && isFirst() && !compactionFile.hasUnstoredOffsets();
     }
 
     Scope scope() {
@@ -126,7 +126,7 @@ final class LogFlush implements FlushTicket {
     @Override
     public void run() {
         try {
-            compactionFile.storePurgeOffset();
+            compactionFile.storeOffsets();
             compactionFile.createRequestedFile();
             if (scope.parts().stream().anyMatch(part -> part.sealed() && part.entryDirty())) {
                 // Recovery takes a sealed sidecar as proof that its segment was durable.

@@ -110,6 +110,7 @@ public final class PartitionLog implements AutoCloseable {
         var opening = RecoveredLog.open(directory.files(partition), request, nowMs);
         var log = new PartitionLog(directory, partition, opening, config);
         try {
+            log.checkpointedEpoch = opening.files().readCheckpointedEpoch();
             directory.lowerRecoveryPoint(partition, log.logEndOffset());
             directory.onLogOpened(log);
             return log;
@@ -183,7 +184,7 @@ public final class PartitionLog implements AutoCloseable {
     /// Like [#appendReplicated(ByteBuffer, long)], for several consecutive buffers, with one
     /// gathering write. Either all or none are appended.
     public AppendResult appendReplicated(List<ByteBuffer> buffers, long nowMs) {
-        return counted(log.appendAsFollower(buffers, 0, nowMs), nowMs);
+        return counted(log.appendAsFollower(buffers, 0, markedEpoch, nowMs), nowMs);
     }
 
     /// Like [#appendReplicated(ByteBuffer, long)], for a follower that may be catching up.
@@ -191,7 +192,8 @@ public final class PartitionLog implements AutoCloseable {
     /// @param highWatermark the leader's high watermark. The producers of the batches below it
     ///   count as active at the batches' timestamps, so that they do not displace recent ones.
     public AppendResult appendReplicated(ByteBuffer batches, long highWatermark, long nowMs) {
-        return counted(log.appendAsFollower(List.of(batches), highWatermark, nowMs), nowMs);
+        return counted(
+                log.appendAsFollower(List.of(batches), highWatermark, markedEpoch, nowMs), nowMs);
     }
 
     private AppendResult counted(AppendResult result, long nowMs) {
@@ -529,11 +531,11 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /// Returns the highest leader epoch whose leader is known to have had all records of this log,
-    /// or 0. Thread-safe; blocks on disk I/O.
+    /// or 0. Thread-safe.
     public int reconciledEpoch() {
-        return Math.max(
-                Math.max(markedEpoch, latestEpoch()),
-                directory.files(partition).readReconciledEpoch());
+        int storedEpoch =
+                Math.max(checkpointedEpoch, log.compactionFile().copiedGap().reconciledEpoch());
+        return Math.max(Math.max(markedEpoch, storedEpoch), latestEpoch());
     }
 
     /// Adds the batches from the one that contains `offset` to the quarantine, without changing the
@@ -593,8 +595,8 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /// Returns the offset, exclusive, below which this log, or the one that it was copied from, may
-    /// have removed tombstones. The log has no record that a tombstone below this offset deletes,
-    /// unless [#requireRecopyIfCompacted] or a salvage has set the offset; see
+    /// have removed tombstones. The log has no record that a removed tombstone deletes.
+    /// [#requireRecopyIfCompacted] and a salvage also raise the offset; see
     /// [dev.weir.log.salvage.LogRebuilder].
     ///
     /// The offset is durable, and visible here, before a read can miss a tombstone. It exceeds the
@@ -602,6 +604,14 @@ public final class PartitionLog implements AutoCloseable {
     /// Thread-safe.
     public long purgeOffset() {
         return log.compactionFile().purgeOffset();
+    }
+
+    /// Returns the leader's high watermark when this log last copied a gap that compaction had
+    /// left, or 0 if it has copied none. The missing records were removed in favor of records below
+    /// this offset, which an unfinished copy does not have yet. The next flush makes the value
+    /// durable, and only a reset lowers it. Thread-safe.
+    public long copiedHighWatermark() {
+        return log.compactionFile().copiedGap().highWatermark();
     }
 
     /// Treats every gap in the offsets that this log did not create itself as a removed tombstone.

@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogWritabilityState.PendingOperation;
 import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.compaction.CompactionTask;
+import dev.weir.log.compaction.CopiedGap;
 import dev.weir.log.compaction.OffsetGaps;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.AbortedIndex;
@@ -265,7 +266,7 @@ final class SegmentedLog {
             compactionFile.raisePurgeOffset(end);
         }
         try {
-            compactionFile.storePurgeOffset();
+            compactionFile.storeOffsets();
             if (!compactionFile.isStored() && OffsetGaps.isSlowToSearch(segments.all())) {
                 compactionFile.store();
             }
@@ -280,7 +281,7 @@ final class SegmentedLog {
                 && OffsetGaps.endOfGaps(segments.all(), start.offset(), endOffset, Long.MAX_VALUE)
                         > start.offset()) {
             compactionFile.raisePurgeOffset(Math.max(compactionFile.purgeOffset(), endOffset) + 1);
-            compactionFile.storePurgeOffset();
+            compactionFile.storeOffsets();
         }
     }
 
@@ -317,7 +318,8 @@ final class SegmentedLog {
     }
 
     /// Appends batches with the offsets and epochs that the leader assigned.
-    AppendResult appendAsFollower(List<ByteBuffer> buffers, long committedEndOffset, long nowMs) {
+    AppendResult appendAsFollower(
+            List<ByteBuffer> buffers, long committedEndOffset, int reconciledEpoch, long nowMs) {
         lifecycle.requireWritable();
         var nextOffset = endOffset;
         var epoch = epochs.latestEpoch().orElse(0);
@@ -351,6 +353,10 @@ final class SegmentedLog {
         var result = write(buffers.toArray(ByteBuffer[]::new), origin, bytes, nextOffset, nowMs);
         if (isPurgeOffsetInferred) {
             compactionFile.raisePurgeOffset(endOfGaps);
+        }
+        // An uncommitted gap is the work of an offset-preserving writer.
+        if (config.compaction().isEnabled() && endOfGaps > 0 && endOfGaps <= committedEndOffset) {
+            compactionFile.onGapCopied(new CopiedGap(committedEndOffset, reconciledEpoch));
         }
         // The recorded end confirms the gap. A log that is still behind the high watermark is not
         // in sync, so it may lose the batch.
@@ -481,7 +487,7 @@ final class SegmentedLog {
                 && pendingSnapshots.isEmpty()
                 && epochs.equals(flushedEpochs)
                 && !stateFiles.hasUnstoredAbortedChunks()
-                && !compactionFile.hasUnstoredPurgeOffset();
+                && !compactionFile.hasUnstoredOffsets();
     }
 
     /// Captures what a flush has to write. Performs no I/O.
@@ -679,7 +685,7 @@ final class SegmentedLog {
         try {
             reset(startOffset, newEpochs, newProducers);
             // Last, because the old segments need the old value for as long as they exist.
-            compactionFile.resetPurgeOffset(purgeOffset);
+            compactionFile.resetOffsets(purgeOffset);
             lifecycle.finishOperation();
         } catch (LogException e) {
             throw lifecycle.failUnlessRetriable(e);

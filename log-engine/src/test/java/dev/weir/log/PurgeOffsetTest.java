@@ -98,6 +98,42 @@ class PurgeOffsetTest {
     }
 
     @Test
+    void tombstoneBelowThePurgeOffsetIsRemovedOnlyByAPassThatRaisesIt() {
+        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 150);
+        keyed.put("gone", "secret");
+        keyed.put("gone", null);
+        fill();
+        keyed.compact(10_000);
+        fill();
+
+        keyed.compact(20_000);
+        assertThat(CompactedLogFixture.records(keyed.log))
+                .anyMatch(record -> "gone".equals(record.getKey()));
+        assertThat(keyed.log.purgeOffset()).isEqualTo(150);
+
+        fill();
+        keyed.compact(30_000);
+        assertThat(CompactedLogFixture.records(keyed.log))
+                .noneMatch(record -> "gone".equals(record.getKey()));
+        assertThat(afterPowerLoss().purgeOffset()).isEqualTo(151);
+    }
+
+    @Test
+    void copyOfACommittedGapDurablyRecordsTheLeadersHighWatermark() {
+        keyed.log.appendReplicated(RecoveryFixture.batch(0, 1), 20, 0);
+        keyed.log.appendReplicated(RecoveryFixture.batch(3, 1), 1, 0);
+        assertThat(keyed.log.copiedHighWatermark()).as("without a committed gap").isZero();
+
+        keyed.log.appendReplicated(RecoveryFixture.batch(9, 1), 20, 0);
+        keyed.log.appendReplicated(RecoveryFixture.batch(10, 1), 30, 0);
+        keyed.flush();
+        assertThat(afterPowerLoss().copiedHighWatermark()).isEqualTo(20);
+
+        keyed.log.resetTo(0, LeaderEpochHistory.empty(), new ProducerStates(10, 0), 0);
+        assertThat(afterPowerLoss().copiedHighWatermark()).isZero();
+    }
+
+    @Test
     void checkpointOfAnEarlierVersionCountsItsWholeCompactedRange() {
         fill();
         var onePassAndNoSwap = ByteBuffer.allocate(24).putInt(1).putLong(40).putLong(1).putInt(0);

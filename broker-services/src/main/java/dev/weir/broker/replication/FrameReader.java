@@ -54,7 +54,8 @@ final class FrameReader {
     private long incarnationLow;
     private long session;
     private int leaderEpoch;
-    private final long[] numbers = new long[OpenSession.LAST_BATCH_CHECKSUMS_FIELD_NUMBER + 1];
+    private final long[] numbers =
+            new long[OpenSession.COPIED_HIGH_WATERMARK_PLUS_ONE_FIELD_NUMBER + 1];
     private final ByteBuffer[] parts = new ByteBuffer[2];
     private int body;
 
@@ -200,6 +201,7 @@ final class FrameReader {
                             numbers[OpenSession.HIGH_WATERMARK_FIELD_NUMBER],
                             numbers[OpenSession.DISK_FULL_FIELD_NUMBER] != 0,
                             numbers[OpenSession.PURGE_OFFSET_PLUS_ONE_FIELD_NUMBER] - 1,
+                            numbers[OpenSession.COPIED_HIGH_WATERMARK_PLUS_ONE_FIELD_NUMBER] - 1,
                             new LogFingerprint(
                                     numbers[OpenSession.FIRST_BATCH_CHECKSUMS_FIELD_NUMBER],
                                     numbers[OpenSession.LAST_BATCH_CHECKSUMS_FIELD_NUMBER]));

@@ -170,7 +170,10 @@ final class FrameWriter {
                                     open.fingerprint().firstBatch())
                             + int64(
                                     OpenSession.LAST_BATCH_CHECKSUMS_FIELD_NUMBER,
-                                    open.fingerprint().lastBatch());
+                                    open.fingerprint().lastBatch())
+                            + int64(
+                                    OpenSession.COPIED_HIGH_WATERMARK_PLUS_ONE_FIELD_NUMBER,
+                                    open.copiedHighWatermark() + 1);
             case ReplicaMessage.Ack ack ->
                     int64(Ack.APPENDED_END_FIELD_NUMBER, ack.appendedEnd())
                             + int64(Ack.DURABLE_END_FIELD_NUMBER, ack.durableEnd())
@@ -221,6 +224,9 @@ final class FrameWriter {
                 out.writeInt64(
                         OpenSession.LAST_BATCH_CHECKSUMS_FIELD_NUMBER,
                         open.fingerprint().lastBatch());
+                out.writeInt64(
+                        OpenSession.COPIED_HIGH_WATERMARK_PLUS_ONE_FIELD_NUMBER,
+                        open.copiedHighWatermark() + 1);
             }
             case ReplicaMessage.Ack ack -> {
                 out.writeInt64(Ack.APPENDED_END_FIELD_NUMBER, ack.appendedEnd());

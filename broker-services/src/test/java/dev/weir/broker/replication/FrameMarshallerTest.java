@@ -22,6 +22,8 @@ import io.grpc.KnownLength;
 import io.grpc.StatusRuntimeException;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -293,6 +295,31 @@ class FrameMarshallerTest {
         var request = ReplicateRequest.parseFrom(written(FROM_FOLLOWER, opens));
 
         assertThat(request.getMessages(0).getOpenSession().getFirstBatchChecksums()).isEqualTo(-5);
+        assertThat(messages(read(FROM_FOLLOWER, request.toByteArray()))).isEqualTo(opens);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {ReplicaMessage.OpenSession.RECONCILED, 0, 12})
+    void copiedHighWatermarkSurvivesEncoding(long offset) throws IOException {
+        var opens =
+                List.<ReplicaMessage>of(
+                        new ReplicaMessage.OpenSession(
+                                SESSION,
+                                2,
+                                new UUID(1, 1),
+                                ReplicationLane.IN_SYNC,
+                                3,
+                                1,
+                                3,
+                                false,
+                                9,
+                                offset,
+                                LogFingerprint.NONE));
+
+        var request = ReplicateRequest.parseFrom(written(FROM_FOLLOWER, opens));
+
+        assertThat(request.getMessages(0).getOpenSession().getCopiedHighWatermarkPlusOne())
+                .isEqualTo(offset + 1);
         assertThat(messages(read(FROM_FOLLOWER, request.toByteArray()))).isEqualTo(opens);
     }
 

@@ -28,9 +28,9 @@ import java.util.concurrent.locks.ReentrantLock;
 /// A truncation of the log ends a pending swap: it is rolled back if step 3 has not begun, and
 /// completed if step 3 is done.
 ///
-/// Thread-safe. [#purgeOffset], [#raisePurgeOffset], [#hasUnstoredPurgeOffset], [#requestFile],
-/// [#isPlanned], [#markSwapStarted] and [#markSwapApplied] are called by the log's writer and never
-/// block.
+/// Thread-safe. [#purgeOffset], [#raisePurgeOffset], [#copiedGap], [#onGapCopied],
+/// [#hasUnstoredOffsets], [#requestFile], [#isPlanned], [#markSwapStarted] and [#markSwapApplied]
+/// are called by the log's writer and never block.
 public final class CompactionCheckpoint {
 
     private static final String NAME = "compaction";
@@ -47,6 +47,9 @@ public final class CompactionCheckpoint {
     /// assigns it.
     private volatile long raisedPurgeOffset;
 
+    /// The last copied gap, which [#state] may not have yet. Only the log's writer assigns it.
+    private volatile CopiedGap copiedGap;
+
     private long generation;
     private volatile @Nullable Swap planned;
     private volatile boolean isStarted;
@@ -62,6 +65,7 @@ public final class CompactionCheckpoint {
         var stored = files.exists() ? read(file) : Optional.<CompactionState>empty();
         this.isStored = stored.isPresent();
         this.state = stored.orElse(CompactionState.NONE).truncatedTo(endOffset);
+        this.copiedGap = state.copiedGap();
     }
 
     private static CheckpointFile file(PartitionFiles files) {
@@ -137,19 +141,29 @@ public final class CompactionCheckpoint {
         return Math.max(state.purgeOffset(), raisedPurgeOffset);
     }
 
-    /// Raises the purge offset to at least `offset`. Not durable until [#storePurgeOffset].
+    /// Raises the purge offset to at least `offset`. Not durable until [#storeOffsets].
     public void raisePurgeOffset(long offset) {
         raisedPurgeOffset = Math.max(purgeOffset(), offset);
     }
 
-    /// Returns whether [#storePurgeOffset] has anything to write.
-    public boolean hasUnstoredPurgeOffset() {
-        return raisedPurgeOffset > state.purgeOffset();
+    /// Returns the last gap that the log copied from a leader.
+    public CopiedGap copiedGap() {
+        return copiedGap;
     }
 
-    /// Makes a raised purge offset durable. Blocks only if there is one.
-    public void storePurgeOffset() {
-        if (hasUnstoredPurgeOffset()) {
+    /// Records that the log has copied a gap. Not durable until [#storeOffsets].
+    public void onGapCopied(CopiedGap gap) {
+        copiedGap = copiedGap.max(gap);
+    }
+
+    /// Returns whether [#storeOffsets] has anything to write.
+    public boolean hasUnstoredOffsets() {
+        return raisedPurgeOffset > state.purgeOffset() || !copiedGap.equals(state.copiedGap());
+    }
+
+    /// Makes the purge offset and the last copied gap durable. Blocks only if one has changed.
+    public void storeOffsets() {
+        if (hasUnstoredOffsets()) {
             store();
         }
     }
@@ -180,13 +194,16 @@ public final class CompactionCheckpoint {
         }
     }
 
-    /// Replaces the purge offset of a log that has no segments yet. Durable on return.
-    public void resetPurgeOffset(long offset) {
+    /// Replaces the purge offset of a log that has no segments yet, and forgets its copied gaps.
+    /// Durable on return.
+    public void resetOffsets(long purgeOffset) {
         lock.lock();
         try {
             raisedPurgeOffset = 0;
-            if (offset != state.purgeOffset()) {
-                write(state.withPurgeOffset(offset));
+            copiedGap = CopiedGap.NONE;
+            var reset = state.withOffsets(purgeOffset, copiedGap);
+            if (!reset.equals(state)) {
+                write(reset);
             }
         } finally {
             lock.unlock();
@@ -205,7 +222,7 @@ public final class CompactionCheckpoint {
 
     /// Records the segments that are about to be replaced. Durable on return.
     ///
-    /// @param purgeOffset the offset after the last tombstone that the swap removes, or 0
+    /// @param purgeOffset the purge offset after the tombstones that the swap removes, or 0
     /// @return `false`, without writing anything, if the log has been truncated since
     ///   `expectedGeneration`
     boolean planSwap(long expectedGeneration, Swap swap, long purgeOffset) {
@@ -216,7 +233,7 @@ public final class CompactionCheckpoint {
             }
             write(
                     state.with(Optional.of(swap))
-                            .withPurgeOffset(Math.max(state.purgeOffset(), purgeOffset)));
+                            .withOffsets(Math.max(state.purgeOffset(), purgeOffset), copiedGap));
             isStarted = false;
             isApplied = false;
             planned = swap;
@@ -305,7 +322,8 @@ public final class CompactionCheckpoint {
     }
 
     private void write(CompactionState changed) {
-        var next = changed.withPurgeOffset(Math.max(changed.purgeOffset(), raisedPurgeOffset));
+        var next =
+                changed.withOffsets(Math.max(changed.purgeOffset(), raisedPurgeOffset), copiedGap);
         file.write(next.encode());
         state = next;
         isStored = true;

@@ -17,17 +17,21 @@ import java.util.Optional;
 /// | 8 | nonce in the names of the replacement files |
 /// | 8 | base offset of each replaced segment, ascending |
 /// | 8 | purge offset, with or without a swap; earlier versions ignore it and do not write it |
+/// | 8, 4 | high watermark and reconciled epoch of the last copied gap; likewise |
 ///
 /// @param passes the completed passes, by ascending end offset; at the time of a pass, each key had
 ///   only one record below its end offset
 /// @param swap the pending swap
 /// @param purgeOffset see [dev.weir.log.PartitionLog#purgeOffset]
-public record CompactionState(List<Pass> passes, Optional<Swap> swap, long purgeOffset) {
+/// @param copiedGap the last gap that the log copied from a leader
+public record CompactionState(
+        List<Pass> passes, Optional<Swap> swap, long purgeOffset, CopiedGap copiedGap) {
 
     /// Beyond this number, passes are dropped, which only delays the removal of tombstones.
     private static final int MAX_PASSES = 64;
 
-    static final CompactionState NONE = new CompactionState(List.of(), Optional.empty(), 0);
+    static final CompactionState NONE =
+            new CompactionState(List.of(), Optional.empty(), 0, CopiedGap.NONE);
 
     /// A completed compaction pass.
     ///
@@ -63,11 +67,11 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap, long purge
     }
 
     CompactionState with(Optional<Swap> next) {
-        return new CompactionState(passes, next, purgeOffset);
+        return new CompactionState(passes, next, purgeOffset, copiedGap);
     }
 
-    CompactionState withPurgeOffset(long offset) {
-        return new CompactionState(passes, swap, offset);
+    CompactionState withOffsets(long newPurgeOffset, CopiedGap newCopiedGap) {
+        return new CompactionState(passes, swap, newPurgeOffset, newCopiedGap);
     }
 
     CompactionState with(Pass pass) {
@@ -77,7 +81,7 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap, long purge
         if (next.size() > MAX_PASSES) {
             next.remove(mostRedundantPass(next));
         }
-        return new CompactionState(next, swap, purgeOffset);
+        return new CompactionState(next, swap, purgeOffset, copiedGap);
     }
 
     /// Returns the index of the pass, other than the first and last, whose neighbors are closest in
@@ -100,22 +104,26 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap, long purge
         return new CompactionState(
                 passes.stream().filter(pass -> pass.endOffset() <= endOffset).toList(),
                 swap,
-                purgeOffset);
+                purgeOffset,
+                copiedGap);
     }
 
     byte[] encode() {
         var bases = swap.map(Swap::baseOffsets).orElse(List.of());
         var size =
-                2 * Integer.BYTES
+                3 * Integer.BYTES
                         + passes.size() * 2 * Long.BYTES
                         + (swap.isPresent() ? Long.BYTES : 0)
-                        + (bases.size() + 1) * Long.BYTES;
+                        + (bases.size() + 2) * Long.BYTES;
         var bytes = ByteBuffer.allocate(size).putInt(passes.size());
         passes.forEach(pass -> bytes.putLong(pass.endOffset()).putLong(pass.timeMs()));
         bytes.putInt(bases.size());
         swap.ifPresent(it -> bytes.putLong(it.nonce()));
         bases.forEach(bytes::putLong);
-        return bytes.putLong(purgeOffset).array();
+        return bytes.putLong(purgeOffset)
+                .putLong(copiedGap.highWatermark())
+                .putInt(copiedGap.reconciledEpoch())
+                .array();
     }
 
     static CompactionState decode(ByteBuffer bytes) {
@@ -129,7 +137,11 @@ public record CompactionState(List<Pass> passes, Optional<Swap> swap, long purge
                 bytes.hasRemaining()
                         ? bytes.getLong()
                         : passes.stream().mapToLong(Pass::endOffset).max().orElse(0);
-        return new CompactionState(passes, swap, purgeOffset);
+        var copiedGap =
+                bytes.hasRemaining()
+                        ? new CopiedGap(bytes.getLong(), bytes.getInt())
+                        : CopiedGap.NONE;
+        return new CompactionState(passes, swap, purgeOffset, copiedGap);
     }
 
     private static Optional<Swap> decodeSwap(ByteBuffer bytes) {

@@ -77,6 +77,7 @@ public final class CompactionTask implements Runnable {
     private final Parameters parameters;
     private final long generation;
     private final CompactionState initialState;
+    private final long initialPurgeOffset;
     private final RedundantMarkers markers = new RedundantMarkers();
     private @Nullable OffsetMap offsetMap;
     private @Nullable Iterator<List<LogSegment>> groups;
@@ -85,7 +86,7 @@ public final class CompactionTask implements Runnable {
     /// they delete remains.
     private long tombstoneHorizon;
 
-    /// The offset after the last tombstone that this pass has removed for its age, or 0.
+    /// The purge offset after the tombstones that this pass has removed for their age, or 0.
     private long purgeOffset;
 
     /// The leader epoch of the previous batch.
@@ -113,6 +114,7 @@ public final class CompactionTask implements Runnable {
         this.parameters = parameters;
         this.generation = checkpoint.generation();
         this.initialState = checkpoint.state();
+        this.initialPurgeOffset = checkpoint.purgeOffset();
         this.tombstoneHorizon =
                 initialState.tombstoneHorizon(parameters.nowMs(), parameters.deleteRetentionMs());
     }
@@ -419,8 +421,12 @@ public final class CompactionTask implements Runnable {
         if (offsetMap.latestOffset(key) > offset) {
             return false;
         }
-        if (isTombstone && offset < tombstoneHorizon) {
-            purgeOffset = offset + 1;
+        // A purge offset that compaction did not set can have tombstones below it. Their removal
+        // must
+        // raise it too, because a copy with the same purge offset would continue without them.
+        long lastPurged = Math.max(offset, initialPurgeOffset);
+        if (isTombstone && lastPurged < tombstoneHorizon) {
+            purgeOffset = lastPurged + 1;
             return false;
         }
         return true;

@@ -95,8 +95,7 @@ public final class LogRebuilder {
         staging.create();
         try {
             staging.writeLogStart(plan.startOffset());
-            new CompactionCheckpoint(staging, plan.endOffset())
-                    .resetPurgeOffset(plan.endOffset() + 1);
+            new CompactionCheckpoint(staging, plan.endOffset()).resetOffsets(plan.endOffset() + 1);
             if (!plan.lostRanges().isEmpty() || plan.skippedOffsets() > 0) {
                 findOutcomes();
             }

@@ -310,11 +310,16 @@ public final class PartitionFiles {
     public int readReconciledEpoch() {
         return Math.max(
                 readEpochs().orElse(LeaderEpochHistory.empty()).latestEpoch().orElse(0),
-                read(reconciledEpochFile()).map(bytes -> bytes.getInt()).orElse(0));
+                readCheckpointedEpoch());
+    }
+
+    /// Returns the value of [#writeReconciledEpoch], or 0 if its file is missing or corrupt.
+    public int readCheckpointedEpoch() {
+        return read(reconciledEpochFile()).map(bytes -> bytes.getInt()).orElse(0);
     }
 
     /// Records a value for [#readReconciledEpoch]. It is not flushed, because its loss only makes
-    /// the node keep records that it could have deleted.
+    /// the node keep records that it could have deleted, or copy a compacted log again.
     public void writeReconciledEpoch(int epoch) {
         reconciledEpochFile()
                 .writeUnflushed(ByteBuffer.allocate(Integer.BYTES).putInt(epoch).array());

@@ -77,6 +77,11 @@ final class CommittedPartitionState {
         return uncleanEpoch;
     }
 
+    /// Returns whether a node is in the ISR or the ELR.
+    boolean isElectable(int nodeId) {
+        return isr().contains(nodeId) || elr().contains(nodeId);
+    }
+
     int reopenedEpoch() {
         return reopenedEpoch;
     }

@@ -232,7 +232,8 @@ final class FollowerSessionManager {
         var session = open.session();
         long purgeOffset = log.purgeOffset();
         switch (divergence) {
-            case LogDivergenceResult.Matching _ when RecopyPolicy.isRequired(open, purgeOffset) ->
+            case LogDivergenceResult.Matching _
+                    when RecopyPolicy.isRequired(open, purgeOffset, log.copiedHighWatermark()) ->
                     requestRecopy(follower, open);
             case LogDivergenceResult.Matching _ -> {
                 follower.accept(context.nowMs());

@@ -138,6 +138,10 @@ final class FollowerState implements EpochState {
         nextActionMs = context.nowMs() + openTimeoutMs;
         var end = context.ends().appended();
         var isEmpty = end == context.log().logStartOffset();
+        boolean isReconciled =
+                isEmpty
+                        || context.committed().isElectable(context.nodeId())
+                        || context.log().reconciledEpoch() >= context.committed().uncleanEpoch();
         var open =
                 new ReplicaMessage.OpenSession(
                         opened,
@@ -148,7 +152,11 @@ final class FollowerState implements EpochState {
                         isEmpty ? -1 : context.log().latestEpoch(),
                         context.highWatermark().offset(),
                         context.isDiskFull(),
-                        context.log().purgeOffset());
+                        context.log().purgeOffset(),
+                        isReconciled
+                                ? ReplicaMessage.OpenSession.RECONCILED
+                                : context.log().copiedHighWatermark(),
+                        LogFingerprint.NONE);
         context.emit(
                 needsFingerprint && !isEmpty
                         ? new ReplicaEffect.ReadFingerprint(leaderId, open)

@@ -32,6 +32,16 @@ public interface ReplicaLogView extends ProducerStateView {
         return 0;
     }
 
+    /// See [dev.weir.log.PartitionLog#copiedHighWatermark].
+    default long copiedHighWatermark() {
+        return 0;
+    }
+
+    /// See [dev.weir.log.PartitionLog#reconciledEpoch].
+    default int reconciledEpoch() {
+        return latestEpoch();
+    }
+
     /// Returns whether some of the stored data is known to be corrupt.
     default boolean isCorrupt() {
         return false;

@@ -36,6 +36,8 @@ public sealed interface ReplicaMessage {
     ///   lacks committed records
     /// @param isDiskFull whether the follower's last append was rejected for lack of disk space
     /// @param purgeOffset the purge offset of the follower's log, or [#UNKNOWN_PURGE_OFFSET]
+    /// @param copiedHighWatermark that of the follower's log if it has records and has missed an
+    ///   unclean election, and otherwise [#RECONCILED]
     /// @param fingerprint that of the follower's log, or [LogFingerprint#NONE] if the leader epochs
     ///   alone decide whether the logs match
     record OpenSession(
@@ -48,13 +50,17 @@ public sealed interface ReplicaMessage {
             long highWatermark,
             boolean isDiskFull,
             long purgeOffset,
+            long copiedHighWatermark,
             LogFingerprint fingerprint)
             implements ToLeader {
 
         /// The purge offset of a follower whose version does not track it.
         public static final long UNKNOWN_PURGE_OFFSET = -1;
 
-        /// Creates a request without a fingerprint.
+        /// The copied high watermark of a log that has missed no unclean election.
+        public static final long RECONCILED = -1;
+
+        /// Creates the request of a log that has missed no unclean election, without a fingerprint.
         public OpenSession(
                 ReplicationSessionId session,
                 int leaderEpoch,
@@ -75,6 +81,7 @@ public sealed interface ReplicaMessage {
                     highWatermark,
                     isDiskFull,
                     purgeOffset,
+                    RECONCILED,
                     LogFingerprint.NONE);
         }
 
@@ -111,6 +118,7 @@ public sealed interface ReplicaMessage {
                     highWatermark,
                     isDiskFull,
                     purgeOffset,
+                    copiedHighWatermark,
                     value);
         }
     }

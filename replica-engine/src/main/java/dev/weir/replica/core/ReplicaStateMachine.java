@@ -152,8 +152,7 @@ public final class ReplicaStateMachine {
 
     /// Returns whether the applied metadata has this replica in the ISR or the ELR.
     public boolean isElectable() {
-        return committed.isr().contains(context.nodeId())
-                || committed.elr().contains(context.nodeId());
+        return committed.isElectable(context.nodeId());
     }
 
     /// Returns whether the log is the current leader's, or is known to be a prefix of it.

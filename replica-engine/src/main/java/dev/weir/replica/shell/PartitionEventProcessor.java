@@ -536,6 +536,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     }
 
     private void writeReplicated(PushedBatches batches) {
+        // The session that accepted these batches may end before the turn does.
+        log.markReconciled(replica.uncleanEpoch());
         ReplicaEvent outcome;
         try {
             outcome =

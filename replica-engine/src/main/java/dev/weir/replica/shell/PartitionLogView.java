@@ -55,6 +55,16 @@ record PartitionLogView(PartitionLog log) implements ReplicaLogView {
     }
 
     @Override
+    public long copiedHighWatermark() {
+        return log.copiedHighWatermark();
+    }
+
+    @Override
+    public int reconciledEpoch() {
+        return log.reconciledEpoch();
+    }
+
+    @Override
     public boolean isCorrupt() {
         return log.scrub().isCorrupt();
     }

@@ -12,6 +12,7 @@ import dev.weir.log.quarantine.QuarantineReader;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.core.Acks;
+import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
@@ -28,6 +30,8 @@ import java.util.List;
 class RemovedTombstoneTest {
     private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(3);
     private SimulatedDisk oldVolume = new SimulatedDisk();
+    private SimulatedDisk oldVolumeOfNode2 = new SimulatedDisk();
+    private SimulatedDisk volumeBeforeTombstone = new SimulatedDisk();
     private long tombstoneOffset;
     private int keys;
 
@@ -45,7 +49,9 @@ class RemovedTombstoneTest {
         cluster.settle();
         put("gone", "secret");
         oldVolume = cluster.node(3).disk.crashed(CrashPolicy.all());
+        oldVolumeOfNode2 = cluster.node(2).disk.crashed(CrashPolicy.all());
         fill(100);
+        volumeBeforeTombstone = cluster.node(2).disk.crashed(CrashPolicy.all());
         tombstoneOffset = cluster.leader().log.logEndOffset();
         put("gone", null);
         fill(20);
@@ -62,23 +68,27 @@ class RemovedTombstoneTest {
         }
     }
 
+    private void compact(int nodeId) {
+        var log = cluster.node(nodeId).log;
+        var task =
+                log.beginCompaction(
+                                log.durableEndOffset(),
+                                TestBatches.WALL_MS,
+                                true,
+                                () -> true,
+                                _ -> {})
+                        .orElseThrow();
+        do {
+            task.run();
+        } while (log.complete(task));
+    }
+
     /// The first pass removes the record, and the second one the tombstone.
     private void removeTombstone(int... nodeIds) {
         for (int pass = 0; pass < 2; pass++) {
             fill(pass * 200);
             for (int nodeId : nodeIds) {
-                var log = cluster.node(nodeId).log;
-                var task =
-                        log.beginCompaction(
-                                        log.durableEndOffset(),
-                                        TestBatches.WALL_MS,
-                                        true,
-                                        () -> true,
-                                        _ -> {})
-                                .orElseThrow();
-                do {
-                    task.run();
-                } while (log.complete(task));
+                compact(nodeId);
             }
         }
         assertThat(cluster.node(nodeIds[0]).log.purgeOffset()).isEqualTo(tombstoneOffset + 1);
@@ -251,6 +261,97 @@ class RemovedTombstoneTest {
         cluster.elect(2, 1, 2);
 
         assertCopyCompletesWithoutTheKey();
+        assertThat(cluster.delivered).noneMatch(ReplicaMessage.Reset.class::isInstance);
+    }
+
+    /// Leaves node 3 with an unfinished copy that lacks the key's record, and node 2 with a log
+    /// that has the record but not the tombstone. Node 1, which has the tombstone, is cut off.
+    private void loseTombstoneDuringCopy(SimulatedDisk volumeOfNode2) {
+        fill(100);
+        compact(1);
+        startCopy();
+        assertThat(cluster.node(3).records()).doesNotContain("secret");
+        cluster.partition(1, 2, true);
+        cluster.partition(1, 3, true);
+        cluster.start(2, volumeOfNode2);
+        cluster.start(3, cluster.node(3).disk.crashed(CrashPolicy.all()));
+        cluster.uncleanEpoch = cluster.leaderEpoch + 1;
+    }
+
+    @Test
+    void unfinishedCopyStartsAgainIfAnUncleanElectionLosesTheTombstone() {
+        loseTombstoneDuringCopy(volumeBeforeTombstone);
+
+        cluster.elect(2, 2);
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.isr).contains(3);
+        assertThat(cluster.node(3).records())
+                .contains("secret")
+                .isEqualTo(cluster.leader().records());
+    }
+
+    @Test
+    void olderLogIsQuarantinedIfAnUncleanElectionChoosesAnUnfinishedCopy() {
+        loseTombstoneDuringCopy(oldVolumeOfNode2);
+
+        cluster.elect(3, 3);
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.isr).contains(2);
+        assertThat(cluster.node(2).records()).isEqualTo(cluster.leader().records());
+        var directory = cluster.node(2).directory;
+        assertThat(directory.quarantine().list())
+                .map(entry -> directory.reader(entry).read(QuarantineReader.Cursor.START).batches())
+                .map(TestBatches::values)
+                .containsExactly(List.of("secret"));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"REPLICATED", "FSYNC"})
+    void copyThatBeginsAfterAnUncleanElectionIsNotReset(Durability durability) {
+        fill(100);
+        compact(1);
+        cluster.durability = durability;
+        cluster.uncleanEpoch = cluster.leaderEpoch + 1;
+        cluster.start(3, new SimulatedDisk());
+        cluster.delivered.clear();
+
+        cluster.elect(1, 1, 2);
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.isr).contains(3);
+        assertThat(cluster.delivered).noneMatch(ReplicaMessage.Reset.class::isInstance);
+    }
+
+    @Test
+    void copyThatBeganAfterAnUncleanElectionContinuesAfterACrash() {
+        fill(100);
+        compact(1);
+        cluster.uncleanEpoch = cluster.leaderEpoch + 1;
+        startCopy();
+        cluster.delivered.clear();
+
+        cluster.start(3, cluster.node(3).disk.crashed(CrashPolicy.none()));
+        assertThat(cluster.node(3).log.copiedHighWatermark()).isPositive();
+        cluster.elect(1, 1, 2);
+        cluster.heal();
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.isr).contains(3);
+        assertThat(cluster.delivered).noneMatch(ReplicaMessage.Reset.class::isInstance);
+    }
+
+    @Test
+    void completeLogContinuesAfterAnUncleanElection() {
+        compact(3);
+        cluster.delivered.clear();
+
+        cluster.uncleanEpoch = cluster.leaderEpoch + 1;
+        cluster.elect(2, 2);
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.isr).contains(3);
         assertThat(cluster.delivered).noneMatch(ReplicaMessage.Reset.class::isInstance);
     }
 }

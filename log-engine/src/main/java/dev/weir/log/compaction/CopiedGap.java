@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.compaction;
+
+/// The state of a follower when it last copied a gap that compaction had left in the offsets.
+///
+/// @param highWatermark see [dev.weir.log.PartitionLog#copiedHighWatermark]
+/// @param reconciledEpoch see [dev.weir.log.PartitionLog#reconciledEpoch]. It is stored with the
+///   high watermark, so that after a crash a copy does not seem to have missed an unclean election
+///   that preceded it.
+public record CopiedGap(long highWatermark, int reconciledEpoch) {
+
+    /// The value of a log that has copied no gap.
+    public static final CopiedGap NONE = new CopiedGap(0, 0);
+
+    CopiedGap max(CopiedGap other) {
+        return new CopiedGap(
+                Math.max(highWatermark, other.highWatermark),
+                Math.max(reconciledEpoch, other.reconciledEpoch));
+    }
+}
