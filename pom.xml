@@ -74,6 +74,8 @@
     <!-- JVM options for tests. Tests are too short for the optimizing JIT to pay off; without it, they use a third of
          the CPU time. The last option makes JUnit fail for a test that it cannot run, such as a private method. -->
     <weir.jvm>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djunit.platform.discovery.issue.severity.critical=WARNING</weir.jvm>
+    <!-- Further options for the JVM of the integration tests. -->
+    <weir.it.jvm/>
     <!-- Set by ./mvnw. -->
     <weir.commit>unknown</weir.commit>
     <!-- Allows -am with -Dtest, although the upstream modules have no matching test. -->
@@ -459,7 +461,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>@{argLine} ${weir.jvm}</argLine>
+            <argLine>@{argLine} ${weir.jvm} ${weir.it.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <groups>${weir.test.groups}</groups>
             <excludedGroups>${weir.test.excludedGroups}</excludedGroups>

@@ -57,7 +57,10 @@ final class SecureProcessCluster implements AutoCloseable {
                             public List<String> commandPrefix(int node) {
                                 // Only the optimizing compiler uses the processor's instructions
                                 // for TLS, so the nodes run with the options of a release.
-                                return List.of("env", "WEIR_HEAP=256m", "WEIR_JVM_OPTS=");
+                                // Linux divides the processors equally among sessions, as among
+                                // containers. Otherwise, the hundreds of threads of the clients
+                                // would lengthen a node's garbage collection pauses to seconds.
+                                return List.of("setsid", "env", "WEIR_HEAP=256m", "WEIR_JVM_OPTS=");
                             }
 
                             @Override
