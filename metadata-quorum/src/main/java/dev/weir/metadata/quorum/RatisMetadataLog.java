@@ -551,9 +551,12 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     /// Because the other voters' election timers would take seconds, asks one of them to start an
     /// election, trying the one that responded most recently first.
     void resign() {
-        var committed = division.getRaftLog().getTermIndex(lastCommittedIndex());
+        // Ratis takes the term of this entry for the sender's, so it must be the current one even
+        // if
+        // nothing has been committed in it. A voter with a shorter log refuses.
+        var required = TermIndex.valueOf(term(), lastCommittedIndex());
         for (var peerId : liveVoters().peerIds()) {
-            if (committed != null && requestElection(peerId, committed)) {
+            if (requestElection(peerId, required)) {
                 LOG.info(
                         "Voter {} has started an election to replace this node as the quorum"
                                 + " leader",
@@ -574,9 +577,9 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
         return division.getRaftLog().getLastCommittedIndex();
     }
 
-    private boolean requestElection(RaftPeerId peerId, TermIndex committed) {
+    private boolean requestElection(RaftPeerId peerId, TermIndex required) {
         try {
-            var request = startElectionRequest(server.getId(), peerId, committed);
+            var request = startElectionRequest(server.getId(), peerId, required);
             // The RPC's own deadline is too long to wait for a voter that hangs.
             var reply = new FutureTask<>(() -> server.getServerRpc().startLeaderElection(request));
             var _ = Thread.ofVirtual().name("weir-start-election").start(reply);

@@ -11,15 +11,18 @@ import dev.weir.metadata.controller.core.ControllerCommand.AddVoter;
 import dev.weir.metadata.quorum.RatisHooks.Point;
 import dev.weir.testkit.Await;
 
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /// Tests what voters do without waiting for a timer of Ratis. The election timeout is an hour, so
 /// no timer starts an election or sends a heartbeat during a test. Node 1 is the first leader.
@@ -27,9 +30,6 @@ class QuorumWithoutTimersTest {
 
     private static final QuorumConfig.Tuning TUNING =
             QuorumConfigFixtures.tuning(3_600_000, QuorumConfig.SnapshotConfig.DEFAULT);
-
-    /// More than the 8 requests that Ratis sends without an acknowledgement.
-    private static final int CHANGES = 12;
 
     @TempDir private Path temporary;
     private final RatisHooks hooks = new RatisHooks();
@@ -110,21 +110,66 @@ class QuorumWithoutTimersTest {
         await("the candidate is elected").until(() -> isLeader(2));
     }
 
-    /// A test cannot make Ratis lose the signal of an acknowledgement, because there is no
-    /// injection point in that window. It can show that the appender does not depend on the signal.
     @Test
-    void appenderChecksForAcknowledgementsWithoutBeingSignalled() {
-        start(3);
-        hooks.on(Point.APPEND_ENTRIES, cluster.peerId(3), _ -> resumed.join());
-        for (var i = 1; i <= CHANGES; i++) {
-            cluster.alter(Integer.toString(i));
-        }
-        var threads = ManagementFactory.getThreadMXBean();
-        long appender = cluster.appenderThread(3).threadId();
-        long waits = threads.getThreadInfo(appender).getWaitedCount();
+    @Tag("long")
+    void leaderWhoseFirstEntryIsNotAcknowledgedHandsOverToTheFollowerThatHasIt() {
+        start(2);
+        long term = voter(1).status().term();
+        hooks.on(Point.ENTRIES_ACCEPTED, cluster.peerId(1), _ -> resumed.join());
 
-        await("the appender wakes up repeatedly")
-                .until(() -> threads.getThreadInfo(appender).getWaitedCount() >= waits + 10);
+        try (var leader = ScriptedLeader.of(voter(1), voter(2))) {
+            assertThat(leader.requestElection()).isTrue();
+        }
+
+        await("node 1 is elected after node 2")
+                .until(() -> voter(1).status().term() >= term + 2 && isLeader(1));
+    }
+
+    @Test
+    void leaderSendsEntriesAgainAfterTheirStreamHasFailed() {
+        start(3);
+        var hasFailed = new AtomicBoolean();
+        // The last entry of a change is the one that reports its commit.
+        hooks.on(
+                Point.APPEND_ENTRIES,
+                cluster.peerId(3),
+                call -> {
+                    var request = (AppendEntriesRequestProto) call.arguments().get(1);
+                    if (request.getEntriesList().stream().anyMatch(LogEntryProto::hasMetadataEntry)
+                            && !hasFailed.getAndSet(true)) {
+                        throw new IllegalStateException("the stream fails");
+                    }
+                });
+
+        cluster.alter("1");
+
+        await("the stream fails").untilTrue(hasFailed);
+        await("node 3 applies the change")
+                .until(() -> VoterCluster.hasApplied(cluster.running().get(3), "1"));
+    }
+
+    @Test
+    void leaderKeepsTryingFollowerThatWasUnreachableForItsEntries() {
+        start(3);
+        cluster.stop(3);
+        var heartbeats = new AtomicInteger();
+        hooks.on(
+                Point.SEND_REQUEST,
+                cluster.peerId(1),
+                call -> {
+                    if (call.arguments().getFirst() instanceof AppendEntriesRequestProto request
+                            && request.getEntriesCount() == 0
+                            && request.getServerRequest()
+                                    .getReplyId()
+                                    .toStringUtf8()
+                                    .equals(cluster.peerId(3))) {
+                        heartbeats.incrementAndGet();
+                    }
+                });
+
+        cluster.alter("1");
+
+        await("the leader sends early heartbeats").until(() -> heartbeats.get() >= 4);
     }
 
     /// Adds the voters one by one, because a first election of several voters can be split.

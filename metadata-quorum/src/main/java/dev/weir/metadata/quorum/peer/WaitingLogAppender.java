@@ -8,17 +8,21 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.apache.ratis.util.AwaitForSignal;
 import org.jspecify.annotations.Nullable;
 
 /// Replicates the leader's log to one follower, and waits while it has nothing to send. The
 /// appender of Ratis 3.3.0 runs in a busy loop if the follower is unreachable, or responds to
-/// heartbeats but not to entries (ADR 0005).
+/// heartbeats but not to entries (ADR 0005). In other cases it waits for the next heartbeat
+/// although the follower lacks entries, which can delay a commit until the leader counts as
+/// stalled.
 final class WaitingLogAppender extends GrpcLogAppender {
-    /// The longest wait while entries are held back until the follower acknowledges earlier ones.
-    /// Ratis loses the signal of an acknowledgement that arrives just before the wait begins.
-    private static final long MAX_ACKNOWLEDGEMENT_WAIT_MS = 50;
+    /// The longest wait while the follower has not acknowledged the whole log. Ratis does not wake
+    /// the appender when a stream fails.
+    private static final long RETRY_MS = 250;
 
     private final GrpcServicesImpl transport;
+    private final AppenderSignal signal = new AppenderSignal();
 
     WaitingLogAppender(
             RaftServer.Division server,
@@ -55,9 +59,26 @@ final class WaitingLogAppender extends GrpcLogAppender {
     @Override
     public long getWaitTimeMs() {
         long waitMs = super.getWaitTimeMs();
-        return hasPendingDataRequests() && hasAppendEntries()
-                ? Math.min(waitMs, MAX_ACKNOWLEDGEMENT_WAIT_MS)
+        return isFollowerBehind() ? Math.min(waitMs, RETRY_MS) : waitMs;
+    }
+
+    /// If a stream fails, Ratis still counts its entries as sent. Only the response to a heartbeat
+    /// reveals that the follower lacks them, so that heartbeat is sent early.
+    @Override
+    public long getHeartbeatWaitTimeMs() {
+        long waitMs = super.getHeartbeatWaitTimeMs();
+        return isFollowerBehind() && !hasPendingDataRequests() && !hasAppendEntries()
+                ? Math.min(waitMs, RETRY_MS - getFollower().getLastRpcSendTime().elapsedTimeMs())
                 : waitMs;
+    }
+
+    @Override
+    public AwaitForSignal getEventAwaitForSignal() {
+        return signal;
+    }
+
+    private boolean isFollowerBehind() {
+        return getFollower().getMatchIndex() < getRaftLog().getNextIndex() - 1;
     }
 
     private boolean isHeartbeatDue() {
