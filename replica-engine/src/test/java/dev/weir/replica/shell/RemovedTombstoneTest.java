@@ -325,6 +325,25 @@ class RemovedTombstoneTest {
     }
 
     @Test
+    void logThatCopiesBatchesAfterAnUncleanElectionIsReconciledEvenIfItsSessionEndsAtOnce() {
+        cluster.uncleanEpoch = cluster.leaderEpoch + 1;
+        cluster.start(3, oldVolume);
+        cluster.hold(1, 3, ReplicationLane.IN_SYNC, true);
+        cluster.elect(1, 1, 2, 3);
+        cluster.advanceTime(200);
+
+        // An unrelated event schedules node 3's mailbox, so that it handles the first batches and
+        // the broken link in one turn.
+        cluster.node(3).partition.onLinkBroken(9, ReplicationLane.IN_SYNC);
+        cluster.deliverHeld(1, 3, ReplicationLane.IN_SYNC);
+        cluster.partition(1, 3, true);
+        cluster.settle();
+
+        assertThat(cluster.node(3).log.logEndOffset()).isGreaterThan(1);
+        assertThat(cluster.node(3).log.reconciledEpoch()).isEqualTo(cluster.uncleanEpoch);
+    }
+
+    @Test
     void copyThatBeganAfterAnUncleanElectionContinuesAfterACrash() {
         fill(100);
         compact(1);
