@@ -422,8 +422,7 @@ public final class CompactionTask implements Runnable {
             return false;
         }
         // A purge offset that compaction did not set can have tombstones below it. Their removal
-        // must
-        // raise it too, because a copy with the same purge offset would continue without them.
+        // must raise it too, because a copy with the same purge offset would continue without them.
         long lastPurged = Math.max(offset, initialPurgeOffset);
         if (isTombstone && lastPurged < tombstoneHorizon) {
             purgeOffset = lastPurged + 1;

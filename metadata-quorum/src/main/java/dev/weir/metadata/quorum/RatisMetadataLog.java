@@ -552,8 +552,7 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
     /// election, trying the one that responded most recently first.
     void resign() {
         // Ratis takes the term of this entry for the sender's, so it must be the current one even
-        // if
-        // nothing has been committed in it. A voter with a shorter log refuses.
+        // if nothing has been committed in it. A voter with a shorter log refuses.
         var required = TermIndex.valueOf(term(), lastCommittedIndex());
         for (var peerId : liveVoters().peerIds()) {
             if (requestElection(peerId, required)) {
