@@ -157,7 +157,8 @@ final class ComponentConfigs {
                         controller.maxWaitingCommands(),
                         controller.defaultPartitions(),
                         controller.maxPartitionsPerBatch(),
-                        MemoryLimits.of(config).maxReplicas()));
+                        MemoryLimits.of(config).maxReplicas(),
+                        /* verifiesRemainingReplica= */ true));
     }
 
     static ControllerCommand.RegisterBroker registration(

@@ -81,6 +81,7 @@ import dev.weir.broker.reassignment.DecommissionService;
 import dev.weir.broker.reassignment.JoinBalancer;
 import dev.weir.broker.reassignment.LocalUsageSource;
 import dev.weir.broker.reassignment.ReassignmentService;
+import dev.weir.broker.reassignment.RemainingReplicaVerifier;
 import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.routing.PartitionCountNotifier;
@@ -538,6 +539,9 @@ public final class ServiceWiring implements AutoCloseable {
         var decommissions =
                 new DecommissionService(access, submitter, usage, adminServices.voters());
         subscribe(new JoinBalancer(submitter, usage, timers));
+        subscribe(
+                new RemainingReplicaVerifier(
+                        nodeId, submitter, dependencies.storage(), timers, admin));
         services.add(
                 new ReassignmentGrpcHandler(reassignments, decommissions, calls("admin"))
                         .bindService());

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,7 +102,7 @@ class DamagedReplicaTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = ';',
-            value = {"2; 1", "2:3; 1,2"})
+            value = {"2; 1", "2:3; 1,2", "2:3; 2"})
     void salvageOfCorruptRecordsLetsABlockedReassignmentComplete(String replicas, String target)
             throws IOException {
         start(replicas.length() == 1 ? 2 : 3);
@@ -112,10 +113,7 @@ class DamagedReplicaTest {
         var nodes = state().replicas().stream().mapToInt(id -> id).toArray();
         cluster.stop(nodes);
         for (int node : nodes) {
-            var segment = segments(node).get(1);
-            var bytes = Files.readAllBytes(segment);
-            bytes[550_000] ^= 1;
-            Files.write(segment, bytes);
+            flipBit(segments(node).get(1), 550_000);
         }
         cluster.start(nodes);
         await().until(() -> state().isr().size() == nodes.length);
@@ -140,6 +138,34 @@ class DamagedReplicaTest {
         awaitOutput("cluster health", "POSSIBLE_DATA_LOSS");
         operator.awaitHealthyExceptFor(
                 "POSSIBLE_DATA_LOSS", "RECORDS_QUARANTINED", "TOO_FEW_VOTERS");
+    }
+
+    @Test
+    void loweringTheReplicationFactorRepairsTheReplicaThatStays() throws IOException {
+        start(2);
+        run("topic create t --config segment.bytes=1048576 --replica-assignment 1:2");
+        var value = new byte[100_000];
+        new Random(1).nextBytes(value);
+        IntStream.range(0, 35).forEach(_ -> send("key", value));
+        cluster.stop(2);
+        operator.set(2, "log.scrub.bytes.per.second", "0");
+        cluster.start(2);
+        await().until(() -> state().isr().size() == 2);
+        for (var segment : segments(2)) {
+            flipBit(segment, 250_000);
+        }
+
+        run("cluster reassign t --partition 0 --to 2 --wait");
+
+        assertThat(state().replicas()).containsExactly(2);
+        assertThat(keys()).hasSize(35);
+        awaitOutput("quarantine list --all --output json", "\"entries\":[]");
+    }
+
+    private static void flipBit(Path segment, int position) throws IOException {
+        var bytes = Files.readAllBytes(segment);
+        bytes[position] ^= 1;
+        Files.write(segment, bytes, StandardOpenOption.WRITE);
     }
 
     @Test

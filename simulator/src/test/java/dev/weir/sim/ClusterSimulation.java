@@ -245,7 +245,9 @@ final class ClusterSimulation {
                 base.maxWaitingCommands(),
                 base.defaultPartitions(),
                 base.maxPartitionsPerBatch(),
-                base.maxReplicasPerBroker());
+                base.maxReplicasPerBroker(),
+                // Completing at once is the harder case for replication.
+                /* verifiesRemainingReplica= */ false);
     }
 
     /// The leader of a partition according to a metadata image.

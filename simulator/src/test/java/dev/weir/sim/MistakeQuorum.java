@@ -43,7 +43,8 @@ final class MistakeQuorum {
     private static final int TICK_MS = 50;
     private static final int SESSION_MS = 400;
     private static final ControllerSettings SETTINGS =
-            new ControllerSettings(SESSION_MS, TICK_MS, 50, 512, 16 << 20, 1_024, 1, 2_000, 10_000);
+            new ControllerSettings(
+                    SESSION_MS, TICK_MS, 50, 512, 16 << 20, 1_024, 1, 2_000, 10_000, true);
     private static final Comparator<ClusterImage> BY_AGE =
             Comparator.comparingLong((ClusterImage image) -> image.activation().term())
                     .thenComparingLong(ClusterImage::offset);

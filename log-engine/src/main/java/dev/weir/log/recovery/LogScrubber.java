@@ -30,8 +30,8 @@ import java.util.function.Supplier;
 /// the segment index confirm. It can therefore overwrite the range in place, concurrently with
 /// other operations on the log. A crash during a repair leaves corruption that the next scan finds.
 ///
-/// [#isCorrupt] is thread-safe. Only one scan may run at a time; it blocks on disk I/O and on reads
-/// from other replicas.
+/// [#isCorrupt] is thread-safe. A scan blocks on disk I/O and on reads from other replicas. Two
+/// scans of one segment may overlap, because both write the same bytes.
 public final class LogScrubber {
 
     /// The number of bytes verified at a time. After a mismatch, each index interval in that range

@@ -35,7 +35,8 @@ public record FeatureLevelSet(String feature, int level) implements MetadataReco
     public static final int CLIENT_ISOLATION_LEVEL = 6;
 
     /// The level from which the metadata identifies its timeline, marks replicas with a torn tail,
-    /// and records that an operator has acknowledged a loss of records.
+    /// and records that an operator has acknowledged a loss of records. Brokers also verify a
+    /// replica before it becomes the only one.
     public static final int RECOVERY_LEVEL = 7;
 
     /// The highest level that this build supports, and the level of a new cluster.

@@ -197,7 +197,8 @@ class ControllerEventLoopTest {
 
     @Test
     void doesNotFenceBrokersDuringNetworkStall() throws Exception {
-        var quick = new ControllerSettings(200, 10, 50, 512, 16 << 20, 1_024, 1, 2_000, 10_000);
+        var quick =
+                new ControllerSettings(200, 10, 50, 512, 16 << 20, 1_024, 1, 2_000, 10_000, true);
         loop = loop(quick, ConfigKeys::validate);
         var networkStallMs = new AtomicLong(1_000);
         loop.setNetworkStallSupplier(networkStallMs::get);

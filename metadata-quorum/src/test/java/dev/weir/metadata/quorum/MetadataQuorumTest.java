@@ -178,7 +178,8 @@ class MetadataQuorumTest {
 
     @Test
     void fencesBrokerWithoutHeartbeats() {
-        var settings = new ControllerSettings(700, 50, 50, 512, 16 << 20, 1_024, 1, 100, 1_000);
+        var settings =
+                new ControllerSettings(700, 50, 50, 512, 16 << 20, 1_024, 1, 100, 1_000, true);
         var config = QuorumTestNode.config(directory);
         var node =
                 start(QuorumConfigFixtures.with(QuorumConfigFixtures.tuning(settings), config))

@@ -10,6 +10,7 @@ import dev.weir.log.journal.Journal;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.replica.clock.ClockMonitor;
 import dev.weir.replica.core.FlushActivity;
+import dev.weir.replica.shell.LocalPartition;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -257,6 +259,18 @@ public final class DataDirectories implements AutoCloseable {
     /// Returns the number of open log files.
     public int openFiles() {
         return directories.stream().mapToInt(DataDirectory::openFiles).sum();
+    }
+
+    /// Verifies the stored records of a replica, and repairs them from the other in-sync replicas;
+    /// see [DirectoryScrubber#scanNow]. The result is false if the replica is not open. Does not
+    /// block.
+    public CompletableFuture<Boolean> scrub(TopicIdPartition id, BooleanSupplier isNeeded) {
+        for (var directory : directories) {
+            if (directory.partitions().find(id).orElse(null) instanceof LocalPartition partition) {
+                return directory.scrubber().scanNow(partition, isNeeded);
+            }
+        }
+        return CompletableFuture.completedFuture(false);
     }
 
     /// Returns the scrubber of each open directory.

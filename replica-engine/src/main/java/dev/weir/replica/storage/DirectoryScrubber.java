@@ -17,11 +17,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
@@ -123,6 +125,34 @@ public final class DirectoryScrubber implements AutoCloseable {
         repairTask.wake();
     }
 
+    /// Scans the segments that a partition has now, at the rate of a repair, even if scanning is
+    /// disabled. Each segment is a task of its own, so other repairs wait for at most one segment.
+    ///
+    /// @param isNeeded checked before each segment; ends the scan by returning false
+    /// @return completes on the repair thread, with whether the log is intact or was repaired.
+    ///   Fails or never completes if the directory closes.
+    CompletableFuture<Boolean> scanNow(LocalPartition partition, BooleanSupplier isNeeded) {
+        var throttle = new Throttle(REPAIR_BYTES_PER_SECOND);
+        var result = CompletableFuture.completedFuture(true);
+        for (long baseOffset : partition.log().scrub().settledSegments()) {
+            result =
+                    result.thenApplyAsync(
+                            isScanned ->
+                                    isScanned
+                                            && isNeeded.getAsBoolean()
+                                            && scan(partition, baseOffset, throttle),
+                            repairThread);
+        }
+        return result.thenApplyAsync(isScanned -> isScanned && isIntact(partition), repairThread);
+    }
+
+    /// A scan skips the segments of a closed log, and reads a deleted file that is still open.
+    private boolean isIntact(LocalPartition partition) {
+        return partitions.get().contains(partition)
+                && !partition.log().scrub().isCorrupt()
+                && partition.log().findLostFile().isEmpty();
+    }
+
     /// Returns the total number of bytes verified.
     public long scannedBytes() {
         return scannedBytes.sum();
@@ -217,9 +247,11 @@ public final class DirectoryScrubber implements AutoCloseable {
         }
     }
 
-    private void scan(LocalPartition partition, long baseOffset, IntConsumer throttle) {
-        readLog(() -> partition.scrub(baseOffset, throttle))
-                .ifPresent(result -> recordResult(partition, baseOffset, result));
+    /// Returns false if the scan failed or was cancelled.
+    private boolean scan(LocalPartition partition, long baseOffset, IntConsumer throttle) {
+        var scanned = readLog(() -> partition.scrub(baseOffset, throttle));
+        scanned.ifPresent(result -> recordResult(partition, baseOffset, result));
+        return scanned.isPresent();
     }
 
     /// Returns the result of work on a log's files, or empty if it failed or was cancelled.

@@ -40,10 +40,12 @@ public final class ReassignmentFindings {
         return switch (ReassignmentStage.of(image, id)) {
             case ReassignmentStage.Ready _ when isLeaderCorrupt && removesReplicas ->
                     Optional.of(corruptLeader(image, id));
-            case ReassignmentStage.CatchingUp _ when isLeaderCorrupt ->
+            case ReassignmentStage.CatchingUp _, ReassignmentStage.Verifying _
+                    when isLeaderCorrupt ->
                     Optional.of(corruptLeader(image, id));
             case ReassignmentStage.Queued _,
                     ReassignmentStage.CatchingUp _,
+                    ReassignmentStage.Verifying _,
                     ReassignmentStage.Ready _ ->
                     Optional.empty();
             case ReassignmentStage.NoLeader _ ->
@@ -135,6 +137,8 @@ public final class ReassignmentFindings {
                             "other partitions to finish copying to " + FindingText.nodes(nodes);
                     case ReassignmentStage.CatchingUp(var nodes) ->
                             FindingText.nodes(nodes) + " to catch up";
+                    case ReassignmentStage.Verifying(int node) ->
+                            "node " + node + " to verify its records";
                     default -> "the controller to complete it";
                 };
         return Finding.of(

@@ -80,6 +80,7 @@ public final class JoinBalancePolicy {
         return switch (stage) {
             case ReassignmentStage.Queued _,
                     ReassignmentStage.CatchingUp _,
+                    ReassignmentStage.Verifying _,
                     ReassignmentStage.Ready _ ->
                     true;
             case ReassignmentStage.NoLeader _,

@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 /// Immutable.
 ///
 /// @param partitions the started reassignments first, and then by topic name and number
-/// @param remainingMs the estimated time until all are complete; empty if one is blocked, or if
-///   queued partitions grow much faster than the throttle allows to copy
+/// @param remainingMs the estimated time until all are complete; empty if one is blocked or is
+///   being verified, or if queued partitions grow much faster than the throttle allows to copy
 public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingMs) {
     /// The report without reassignments.
     public static final ReassignmentReport EMPTY =
@@ -30,7 +30,7 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
 
     /// The state of a reassignment, in the order in which the states are listed.
     public enum State {
-        /// The new replicas are catching up.
+        /// The new replicas are catching up, or the only one that stays is being verified.
         COPYING,
         /// The reassignment cannot finish until a node returns or an operator intervenes.
         BLOCKED,
@@ -83,8 +83,10 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
             return EMPTY;
         }
         boolean isBlocked = entries.stream().anyMatch(entry -> entry.state() == State.BLOCKED);
+        boolean isVerifying =
+                stages.values().stream().anyMatch(ReassignmentStage.Verifying.class::isInstance);
         return new ReassignmentReport(
-                entries, isBlocked ? OptionalLong.empty() : traffic.maxDurationMs());
+                entries, isBlocked || isVerifying ? OptionalLong.empty() : traffic.maxDurationMs());
     }
 
     /// Returns the reassignments that the caller may see.
@@ -134,6 +136,11 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
             case ReassignmentStage.CatchingUp(var nodes) -> catchingUp(usage, id, nodes);
             case ReassignmentStage.TooFewInSync(int inSync, int required) ->
                     tooFewInSync(usage, state, inSync, required);
+            case ReassignmentStage.Verifying(int nodeId) ->
+                    isCorrupt(usage, id, nodeId)
+                            ? awaitingRepair(nodeId)
+                            : new Condition(
+                                    State.COPYING, "node " + nodeId + " to verify its records");
             case ReassignmentStage.Ready() ->
                     new Condition(State.COPYING, "the controller to complete the reassignment");
         };
@@ -156,10 +163,8 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
     private static Condition catchingUp(
             ClusterUsage usage, TopicIdPartition id, List<Integer> nodes) {
         int leader = usage.state(id).leader().orElseThrow();
-        if (usage.replica(id, leader).filter(NodeUsage.Replica::isCorrupt).isPresent()) {
-            return new Condition(
-                    State.BLOCKED,
-                    "a repair of corrupt records on node " + leader + ", or 'weir topic salvage'");
+        if (isCorrupt(usage, id, leader)) {
+            return awaitingRepair(leader);
         }
         var full =
                 nodes.stream()
@@ -185,6 +190,16 @@ public record ReassignmentReport(List<Entry> partitions, OptionalLong remainingM
                                 + FindingText.nodes(eligible);
         return new Condition(
                 State.BLOCKED, "free disk space on " + FindingText.nodes(full) + alternative);
+    }
+
+    private static boolean isCorrupt(ClusterUsage usage, TopicIdPartition id, int nodeId) {
+        return usage.replica(id, nodeId).filter(NodeUsage.Replica::isCorrupt).isPresent();
+    }
+
+    private static Condition awaitingRepair(int nodeId) {
+        return new Condition(
+                State.BLOCKED,
+                "a repair of corrupt records on node " + nodeId + ", or 'weir topic salvage'");
     }
 
     private static String describeMissingLeader(ClusterUsage usage, PartitionState state) {

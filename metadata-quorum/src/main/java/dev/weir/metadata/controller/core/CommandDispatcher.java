@@ -47,6 +47,8 @@ final class CommandDispatcher {
             case ControllerCommand.ReportFaultyReplicas(var nodeId, var process, _, _) ->
                     IncarnationValidator.validate(nodeId, process, context)
                             .orElseGet(() -> ControllerDecision.accept(new CommandResult.Done()));
+            case ControllerCommand.ReportVerifiedReplicas report ->
+                    VerifiedReplicasDecider.decide(report, context);
             case ControllerCommand.ReportFileConfigs report ->
                     TopicDefaultsReportDecider.decide(report, context);
             case ControllerCommand.ElectLeaders elect -> RequestedElection.decide(elect, context);

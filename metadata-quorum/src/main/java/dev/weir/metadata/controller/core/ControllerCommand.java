@@ -44,6 +44,7 @@ public sealed interface ControllerCommand {
                     ReportLogEnds _,
                     ReportFileConfigs _,
                     ReportFaultyReplicas _,
+                    ReportVerifiedReplicas _,
                     DeleteRecords _,
                     AcknowledgeLoss _,
                     AlterReassignments _,
@@ -100,6 +101,7 @@ public sealed interface ControllerCommand {
             case ReportIncompleteLeader command -> Optional.of(command.nodeId());
             case ReportLogEnds command -> Optional.of(command.nodeId());
             case ReportFaultyReplicas command -> Optional.of(command.nodeId());
+            case ReportVerifiedReplicas command -> Optional.of(command.nodeId());
             case ReportFileConfigs command -> Optional.of(command.nodeId());
             case ReportFailedDirectory command -> Optional.of(command.nodeId());
             case CreateTopic _,
@@ -415,6 +417,15 @@ public sealed interface ControllerCommand {
             UUID incarnation,
             long number,
             SortedMap<TopicIdPartition, ReplicaFault> faults)
+            implements ControllerCommand {}
+
+    /// Reports that replicas in the stage [ReassignmentStage.Verifying] are intact, which completes
+    /// their reassignments. The controller does not store the report, so the broker repeats it
+    /// while the stage lasts. The result is [CommandResult.Done].
+    ///
+    /// @param partitionEpochs the epoch of each partition in the broker's metadata; at most
+    ///   [AlterReassignments#MAX_PARTITIONS]. A partition that has changed since is skipped.
+    record ReportVerifiedReplicas(int nodeId, SortedMap<TopicIdPartition, Integer> partitionEpochs)
             implements ControllerCommand {}
 
     /// Runs a preferred or unclean leader election. The result is [CommandResult.LeadersElected].

@@ -14,6 +14,8 @@ package dev.weir.metadata.controller.core;
 /// @param defaultPartitions the partition count of a topic that is created without one
 /// @param maxPartitionsPerBatch the maximum number of partitions that one command can create
 /// @param maxReplicasPerBroker the maximum number of replicas on one broker
+/// @param verifiesRemainingReplica whether a reassignment waits in the stage
+///   [ReassignmentStage.Verifying]; only the simulator turns this off
 public record ControllerSettings(
         long sessionTimeoutMs,
         long tickMs,
@@ -23,9 +25,10 @@ public record ControllerSettings(
         int maxWaitingCommands,
         int defaultPartitions,
         int maxPartitionsPerBatch,
-        int maxReplicasPerBroker) {
+        int maxReplicasPerBroker,
+        boolean verifiesRemainingReplica) {
 
     /// The production defaults.
     public static final ControllerSettings DEFAULT =
-            new ControllerSettings(2_000, 250, 50, 512, 16 << 20, 1_024, 1, 2_000, 10_000);
+            new ControllerSettings(2_000, 250, 50, 512, 16 << 20, 1_024, 1, 2_000, 10_000, true);
 }

@@ -18,12 +18,13 @@ import java.util.TreeMap;
 ///
 /// 1. The new replicas are appended to the replica list, for at most [#MAX_INCOMING_PER_NODE]
 ///    partitions per receiving node at a time.
-/// 2. They catch up and join the ISR like any other follower.
+/// 2. They catch up and join the ISR like any other follower. If the target is instead a single one
+///    of the existing replicas, that one verifies its log; see [VerifiedReplicasDecider].
 /// 3. One record then removes the other replicas, sets the replication factor and, if the leader
 ///    was removed or the target has another preferred leader, elects a target replica.
 ///
-/// The next step is a function of the metadata and the live brokers, so any controller continues
-/// where the previous one stopped. An instance computes one batch.
+/// The next step is a function of the metadata, the live brokers and the reports that they repeat,
+/// so any controller continues where the previous one stopped. An instance computes one batch.
 final class ReassignmentScheduler {
 
     /// The maximum number of new replicas that catch up on one node at a time. A low number
@@ -108,9 +109,26 @@ final class ReassignmentScheduler {
     /// and completes the reassignment if it is ready. Does not raise the partition epoch.
     static PartitionState advance(
             TopicIdPartition id, PartitionState state, DecisionContext context) {
+        return advance(id, state, context, context.settings().verifiesRemainingReplica());
+    }
+
+    /// Like [#advance], for a partition whose only target replica has verified its log.
+    static PartitionState advanceVerified(
+            TopicIdPartition id, PartitionState state, DecisionContext context) {
+        return advance(id, state, context, false);
+    }
+
+    private static PartitionState advance(
+            TopicIdPartition id,
+            PartitionState state,
+            DecisionContext context,
+            boolean awaitsVerification) {
         var next = withoutAbandonedReplicas(state);
-        if (stage(id, next, context) instanceof ReassignmentStage.Ready
-                && !removesLastIntactReplica(id, next, context)) {
+        var stage = stage(id, next, context);
+        boolean isReady =
+                stage instanceof ReassignmentStage.Ready
+                        || (stage instanceof ReassignmentStage.Verifying && !awaitsVerification);
+        if (isReady && !removesLastIntactReplica(id, next, context)) {
             next = complete(id, next, context);
         }
         // A later reassignment may add a removed node again. The new leader epoch keeps the leader

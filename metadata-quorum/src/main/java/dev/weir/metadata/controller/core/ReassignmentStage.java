@@ -4,6 +4,7 @@ package dev.weir.metadata.controller.core;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.List;
@@ -34,6 +35,11 @@ public sealed interface ReassignmentStage {
     /// @param inSync the number of available target replicas in the ISR
     /// @param required the number that completion requires
     record TooFewInSync(int inSync, int required) implements ReassignmentStage {}
+
+    /// The target is a single one of the original replicas. Nothing is copied, so nothing would
+    /// detect corruption. That replica therefore verifies its records while the others can still
+    /// repair it. Needs feature level 7.
+    record Verifying(int nodeId) implements ReassignmentStage {}
 
     /// The reassignment can complete.
     record Ready() implements ReassignmentStage {}
@@ -98,9 +104,14 @@ public sealed interface ReassignmentStage {
             return new CatchingUp(behind);
         }
         int required = requiredInSync(image, id, state);
-        return available.size() >= required
-                ? new Ready()
-                : new TooFewInSync(available.size(), required);
+        if (available.size() < required) {
+            return new TooFewInSync(available.size(), required);
+        }
+        boolean keepsOneOfSeveral =
+                target.size() == 1 && original.size() > 1 && original.containsAll(target);
+        return keepsOneOfSeveral && image.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL
+                ? new Verifying(target.getFirst())
+                : new Ready();
     }
 
     /// The target must satisfy its own `min.insync.replicas`. It must also not give up an in-sync

@@ -44,6 +44,7 @@ import dev.weir.metadata.v1.ReportFailedDirectory;
 import dev.weir.metadata.v1.ReportFaultyReplicas;
 import dev.weir.metadata.v1.ReportIncompleteLeader;
 import dev.weir.metadata.v1.ReportLogEnds;
+import dev.weir.metadata.v1.ReportVerifiedReplicas;
 
 import java.util.List;
 import java.util.Optional;
@@ -113,6 +114,8 @@ public final class CommandCodec {
             case ControllerCommand.ReportLogEnds c -> message.setReportLogEnds(ends(c));
             case ControllerCommand.ReportFaultyReplicas c ->
                     message.setReportFaultyReplicas(faults(c));
+            case ControllerCommand.ReportVerifiedReplicas c ->
+                    message.setReportVerifiedReplicas(verified(c));
             case ControllerCommand.ElectLeaders(var partitions, var kind, var salvagedNode) ->
                     message.setElectLeaders(
                             ElectLeaders.newBuilder()
@@ -179,6 +182,7 @@ public final class CommandCodec {
             case REPORT_INCOMPLETE_LEADER -> incompleteLeader(message.getReportIncompleteLeader());
             case REPORT_LOG_ENDS -> ends(message.getReportLogEnds());
             case REPORT_FAULTY_REPLICAS -> faults(message.getReportFaultyReplicas());
+            case REPORT_VERIFIED_REPLICAS -> verified(message.getReportVerifiedReplicas());
             case ELECT_LEADERS ->
                     new ControllerCommand.ElectLeaders(
                             partitions(message.getElectLeaders().getPartitionsList()),
@@ -426,6 +430,28 @@ public final class CommandCodec {
                 incarnation(message.getBroker()),
                 nonNegative(message.getNumber(), "number"),
                 faults);
+    }
+
+    private static ReportVerifiedReplicas verified(
+            ControllerCommand.ReportVerifiedReplicas command) {
+        var message = ReportVerifiedReplicas.newBuilder().setNodeId(command.nodeId());
+        command.partitionEpochs()
+                .forEach(
+                        (partition, epoch) ->
+                                message.addReplicasBuilder()
+                                        .setPartition(proto(partition))
+                                        .setPartitionEpoch(epoch));
+        return message.build();
+    }
+
+    private static ControllerCommand verified(ReportVerifiedReplicas message) {
+        var epochs = new TreeMap<TopicIdPartition, Integer>();
+        for (var one : message.getReplicasList()) {
+            epochs.put(
+                    partition(one.getPartition()),
+                    nonNegative(one.getPartitionEpoch(), "partition epoch"));
+        }
+        return new ControllerCommand.ReportVerifiedReplicas(node(message.getNodeId()), epochs);
     }
 
     private static AcknowledgeLoss acknowledgement(ControllerCommand.AcknowledgeLoss command) {

@@ -254,7 +254,8 @@ class ActiveControllerTest {
                         3,
                         1,
                         base.maxPartitionsPerBatch(),
-                        base.maxReplicasPerBroker());
+                        base.maxReplicasPerBroker(),
+                        true);
         var log = new ControllerHarness(settings);
         log.handle(new BecameLeader(1, ClusterImage.EMPTY));
         log.commitAll();

@@ -135,7 +135,8 @@ class ReassignmentTest {
 
         assertThat(p0(image).replicas()).containsExactly(1, 2, 3);
         assertThat(ReassignmentScheduler.nextBatch(context.with(image))).isEmpty();
-        applyAndSettle(List.of());
+        assertThat(reportVerified(2, context.with(image))).isEmpty();
+        applyAndSettle(reportVerified(2, allLive(image)));
         assertThat(p0(image).replicas()).containsExactly(2);
     }
 
@@ -151,6 +152,55 @@ class ReassignmentTest {
 
         assertThat(p0(image).replicas()).containsExactly(1, 2, 3);
         assertThat(ReassignmentScheduler.nextBatch(context.with(image))).isEmpty();
+        assertThat(reportVerified(2, context.with(image))).isEmpty();
+    }
+
+    @Test
+    void keepsAllReplicasUntilTheOnlyOneThatStaysIsVerified() {
+        reassign(2);
+
+        assertThat(ReassignmentStage.of(image, P0)).isEqualTo(new ReassignmentStage.Verifying(2));
+        assertThat(reportVerified(1, allLive(image))).isEmpty();
+        applyAndSettle(reportVerified(2, allLive(image)));
+        assertThat(p0(image).replicas()).containsExactly(2);
+        assertThat(p0(image).leader()).hasValue(2);
+        assertThat(reportVerified(2, allLive(image))).isEmpty();
+    }
+
+    @Test
+    void ignoresTheVerificationOfAnEarlierReassignment() {
+        reassign(2);
+        var delayed = verification(2);
+        reassign();
+        assertThat(p0(image).isReassigning()).isFalse();
+        reassign(2);
+
+        assertThat(accepted(CommandDispatcher.decide(delayed, allLive(image))).records()).isEmpty();
+    }
+
+    @Test
+    void verifiedReplicaMustStillBeInSync() {
+        reassign(2);
+        setIsr(1, 3);
+
+        assertThat(reportVerified(2, allLive(image))).isEmpty();
+    }
+
+    @Test
+    void copiedReplicaNeedsNoVerification() {
+        reassign(4);
+        setIsr(1, 2, 3, 4);
+
+        assertThat(p0(image).replicas()).containsExactly(4);
+    }
+
+    private List<MetadataRecord> reportVerified(int nodeId, DecisionContext context) {
+        return accepted(CommandDispatcher.decide(verification(nodeId), context)).records();
+    }
+
+    private ControllerCommand verification(int nodeId) {
+        return new ControllerCommand.ReportVerifiedReplicas(
+                nodeId, new TreeMap<>(Map.of(P0, p0(image).partitionEpoch())));
     }
 
     @Test
