@@ -292,6 +292,11 @@ public final class LogDirectory implements AutoCloseable {
                 };
         // Until the directory is open, nothing in it can be deleted to free space.
         disk.runWithReservedSpace(() -> onReplayed(JournalReplay.run(disk, path, logs, onLoss)));
+        if (hasLostJournal()) {
+            // The page cache may have the only copy of the lost frames' records, and the logs are
+            // not opened until the node has metadata.
+            partitions().forEach(id -> files(id).flushSegmentsFrom(recoveryPoint(id)));
+        }
     }
 
     /// Raises the recovery points to the ends of the replayed batches. Otherwise recovery would

@@ -352,6 +352,18 @@ class JournalTest {
     }
 
     @Test
+    void recordsOfAMissingJournalAreFlushedFromThePageCacheBeforeTheirLogIsOpened() {
+        startWithFrames(3);
+        var restarted = disk.restarted();
+        restarted.delete(JOURNAL);
+
+        reopen(restarted);
+
+        assertThat(open(reopen(restarted.crashed(CrashPolicy.none())), 0).logEndOffset())
+                .isEqualTo(4);
+    }
+
+    @Test
     void emptyJournalFileIsReportedAsALoss() {
         startWithFrames(3);
         var crashed = afterPowerLoss();

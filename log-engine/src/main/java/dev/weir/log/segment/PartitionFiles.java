@@ -225,6 +225,18 @@ public final class PartitionFiles {
         return deleted;
     }
 
+    /// Flushes the segment that contains `offset`, and all later ones, of a log that is not open.
+    public void flushSegmentsFrom(long offset) {
+        for (long baseOffset : segmentBaseOffsets().reversed()) {
+            try (var file = disk().open(log(baseOffset))) {
+                file.flush();
+            }
+            if (baseOffset <= offset) {
+                return;
+            }
+        }
+    }
+
     /// Returns whether a segment's `.log` file is missing because its removal has begun.
     public boolean isRenamedForDeletion(long baseOffset) {
         return findRenamed(log(baseOffset)).isPresent();
