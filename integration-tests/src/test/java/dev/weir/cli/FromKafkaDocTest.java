@@ -61,8 +61,10 @@ class FromKafkaDocTest {
     @TempDir private Path directory;
     private String address = "";
 
+    /// Starts five JVMs without an AOT cache. That takes 45 s on two slow cores, and several times
+    /// as long beside the other tests.
     @Test
-    @Timeout(120)
+    @Timeout(600)
     @Tag("long")
     void documentedCommandsExitAsDocumented() throws Exception {
         address = "127.0.0.1:" + FreePorts.next();

@@ -280,9 +280,11 @@ class SecureClusterTest {
 
             cluster.stop(controller);
             install(authority, controller, expiry.plus(Duration.ofDays(365)));
+            // The node must have read its files before they are replaced, one at a time, below.
+            cluster.startWithoutWaiting(controller);
             var restarted =
                     CompletableFuture.runAsync(
-                            () -> cluster.start(controller), Thread::startVirtualThread);
+                            cluster.node(controller)::awaitReady, Thread::startVirtualThread);
             awaitProblem(other, HealthCode.PEER_TLS_FAILED, "expired");
             assertThat(restarted).isNotDone();
             for (var file : validFiles.entrySet()) {

@@ -116,6 +116,14 @@ final class GreedyTenant implements AutoCloseable {
                 .toList();
     }
 
+    /// Returns the number of accepted attempts of the loads whose name ends with `suffix`.
+    long acceptedAttempts(String suffix) {
+        return outcomes.entrySet().stream()
+                .filter(each -> each.getKey().endsWith(suffix))
+                .mapToLong(each -> each.getValue().getOrDefault(ACCEPTED, 0L))
+                .sum();
+    }
+
     /// Returns a line for each load, with the number of its attempts by outcome.
     String describeOutcomes() {
         return outcomes.entrySet().stream()

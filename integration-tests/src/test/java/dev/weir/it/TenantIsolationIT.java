@@ -54,6 +54,10 @@ class TenantIsolationIT {
     private final SoftAssertions softly = new SoftAssertions();
     private SecureProcessCluster cluster;
 
+    /// The fraction of the tenant's producers whose ids the cluster has assigned. They take another
+    /// request each, so it is below one half on a slow machine.
+    private double assignedFraction;
+
     @Test
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void otherUserIsServedWhileATenantExhaustsAllResources(@TempDir Path directory)
@@ -85,8 +89,8 @@ class TenantIsolationIT {
     }
 
     private void awaitStillOwned(String resource) {
-        // Half of its producer ids are invented, and have no owner until it writes again.
-        long minPercent = resource.equals("producer-state") ? 25 : 50;
+        // Its invented producer ids have no owner until it writes again.
+        double minPercent = 50 * (resource.equals("producer-state") ? assignedFraction : 1);
         softlyAwait(
                 "the tenant still owns its " + resource,
                 () ->
@@ -117,6 +121,10 @@ class TenantIsolationIT {
                     .until(this::areAllNodesAlive);
             report(phase + ", exhausted", bystander);
             System.out.println(tenant.describeOutcomes());
+            double assigned = tenant.acceptedAttempts(ProducerIds.ASSIGNED.name());
+            assignedFraction =
+                    assigned / (assigned + tenant.acceptedAttempts(ProducerIds.INVENTED.name()));
+            softly.assertThat(assignedFraction).as("%s: assigned producer ids", phase).isPositive();
             System.out.println(cluster.run(cluster.adminProfile(), "cluster usage").outText());
             cluster.healthFindingsAbout(TENANT).forEach(System.out::println);
             softlyAwait(
