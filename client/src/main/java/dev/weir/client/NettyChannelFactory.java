@@ -4,6 +4,7 @@ package dev.weir.client;
 import dev.weir.client.net.LargeHttp2Frames;
 import dev.weir.client.net.NodeAddress;
 import dev.weir.client.net.ReloadingChannelCredentials;
+import dev.weir.client.net.UnreachableHostDetector;
 
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
@@ -14,7 +15,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
@@ -37,14 +37,6 @@ final class NettyChannelFactory implements AutoCloseable {
 
     private static final int FLOW_CONTROL_WINDOW_BYTES = 4 * 1024 * 1024;
     private static final long KEEP_ALIVE_TIMEOUT_MS = 2_000;
-
-    /// How long sent bytes may remain unacknowledged. It can be short, because the peer's kernel
-    /// acknowledges them even while the peer process is busy.
-    private static final int TCP_USER_TIMEOUT_MS = 750;
-
-    /// The idle time and interval of TCP keepalive probes. They detect a dead host while a reader
-    /// is not being polled; a polled reader uses [IdleNodeProber].
-    private static final int TCP_KEEPALIVE_SECONDS = 1;
 
     private final ConnectionConfig config;
     private final ChannelCredentials security;
@@ -101,10 +93,7 @@ final class NettyChannelFactory implements AutoCloseable {
                                 ChannelOption.CONNECT_TIMEOUT_MILLIS,
                                 Math.toIntExact(config.connectTimeout().toMillis()));
         if (channelType == EpollSocketChannel.class) {
-            builder.withOption(EpollChannelOption.TCP_USER_TIMEOUT, TCP_USER_TIMEOUT_MS)
-                    .withOption(EpollChannelOption.TCP_KEEPIDLE, TCP_KEEPALIVE_SECONDS)
-                    .withOption(EpollChannelOption.TCP_KEEPINTVL, TCP_KEEPALIVE_SECONDS)
-                    .withOption(EpollChannelOption.TCP_KEEPCNT, 1);
+            UnreachableHostDetector.install(builder);
         }
         return builder.build();
     }

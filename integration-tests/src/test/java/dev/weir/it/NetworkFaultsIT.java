@@ -5,6 +5,10 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.GetServerInfoRequest;
+import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.broker.net.EventLoops;
+import dev.weir.broker.net.NodeChannels;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.Reader;
@@ -13,6 +17,8 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicDescription;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+import dev.weir.metadata.common.Endpoint;
+import dev.weir.testkit.Await;
 import dev.weir.testkit.Latency;
 
 import org.junit.jupiter.api.AfterAll;
@@ -26,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -89,6 +96,34 @@ class NetworkFaultsIT {
 
             // Then no record is lost or duplicated
             load.stopAndVerify();
+        }
+    }
+
+    @Test
+    void callBetweenNodesFailsWhenItsPacketsAreLost() {
+        try (var loops = EventLoops.start(1);
+                var channels =
+                        new NodeChannels(
+                                loops,
+                                id ->
+                                        Optional.of(
+                                                new Endpoint(
+                                                        network.host(id), cluster.node(id).port())),
+                                null)) {
+            var channel = channels.internal(1, NodeChannels.Purpose.FORWARD).orElseThrow();
+            var stub = MetadataServiceGrpc.newFutureStub(channel);
+            var request = GetServerInfoRequest.getDefaultInstance();
+            assertThat(stub.getServerInfo(request)).succeedsWithin(Await.TIMEOUT);
+
+            network.drop(NamespaceNetwork.CLIENT, 1);
+
+            long startNs = System.nanoTime();
+            assertThat(stub.getServerInfo(request))
+                    .failsWithin(Await.TIMEOUT)
+                    .withThrowableThat()
+                    .withMessageContaining("UNAVAILABLE")
+                    .withStackTraceContaining("timed out");
+            Latency.reportSince("detection of an unreachable host", startNs);
         }
     }
 

@@ -3,6 +3,7 @@ package dev.weir.broker.net;
 
 import dev.weir.client.net.LargeHttp2Frames;
 import dev.weir.client.net.NodeAddress;
+import dev.weir.client.net.UnreachableHostDetector;
 import dev.weir.metadata.common.Endpoint;
 
 import io.grpc.ConnectivityState;
@@ -11,7 +12,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.epoll.EpollChannelOption;
 
 import org.jspecify.annotations.Nullable;
 
@@ -25,10 +25,9 @@ import java.util.function.IntFunction;
 /// Caches the gRPC channels to the internal listeners of other nodes, one per node and purpose,
 /// each created on first use.
 ///
-/// A closed port fails a call immediately. A dead host is detected in one to two seconds:
-/// unacknowledged data closes the connection after [#TCP_TIMEOUT_MS], and an idle connection is
-/// probed every second. A lookup replaces a channel that is in reconnect backoff with a new one, so
-/// callers must pace their own retries.
+/// A closed port fails a call immediately. A dead host is detected in one to two seconds; see
+/// [UnreachableHostDetector]. A lookup replaces a channel that is in reconnect backoff with a new
+/// one, so callers must pace their own retries.
 ///
 /// Thread-safe.
 public final class NodeChannels implements AutoCloseable {
@@ -36,9 +35,7 @@ public final class NodeChannels implements AutoCloseable {
     /// The maximum size of a message between nodes: the largest batch plus its envelope.
     public static final int MAX_MESSAGE_BYTES = 33 * 1024 * 1024;
 
-    /// The timeout for connecting and for unacknowledged TCP data, in milliseconds.
-    public static final int TCP_TIMEOUT_MS = 1_000;
-
+    private static final int CONNECT_TIMEOUT_MS = 1_000;
     private static final int FLOW_WINDOW_BYTES = 1024 * 1024;
     private static final int MAX_HEADER_BYTES = 16 * 1024;
 
@@ -172,16 +169,10 @@ public final class NodeChannels implements AutoCloseable {
                         .withOption(
                                 ChannelOption.WRITE_BUFFER_WATER_MARK,
                                 LargeHttp2Frames.writeWaterMark())
-                        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, TCP_TIMEOUT_MS)
+                        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                         .withOption(ChannelOption.TCP_NODELAY, true);
         if (EventLoops.isEpoll()) {
-            // Use TCP keepalive, because the interval of gRPC's client keepalive cannot be below 10
-            // s.
-            builder.withOption(EpollChannelOption.TCP_USER_TIMEOUT, TCP_TIMEOUT_MS)
-                    .withOption(ChannelOption.SO_KEEPALIVE, true)
-                    .withOption(EpollChannelOption.TCP_KEEPIDLE, 1)
-                    .withOption(EpollChannelOption.TCP_KEEPINTVL, 1)
-                    .withOption(EpollChannelOption.TCP_KEEPCNT, 1);
+            UnreachableHostDetector.install(builder);
         }
         return builder;
     }

@@ -3,6 +3,10 @@ package dev.weir.broker.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+
+import dev.weir.api.v1.AppendRequest;
+import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.broker.net.NodeChannels.Purpose;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.testkit.Await;
@@ -20,7 +24,9 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 
 /// Tests when [NodeChannels] reuses and replaces its gRPC channels to other nodes.
 class NodeChannelsTest {
@@ -93,6 +99,57 @@ class NodeChannelsTest {
         } finally {
             server.shutdownNow();
         }
+    }
+
+    @Test
+    void keepsConnectionToNodeWhoseReceiveBufferIsFull() throws IOException {
+        try (var peerLoops = EventLoops.start(1)) {
+            var server =
+                    NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+                            .bossEventLoopGroup(peerLoops.acceptor())
+                            .workerEventLoopGroup(peerLoops.workers())
+                            .channelType(peerLoops.serverChannelType())
+                            .build()
+                            .start();
+            var resume = new CompletableFuture<Void>();
+            try {
+                addresses.put(2, new Endpoint("127.0.0.1", server.getPort()));
+                var channel = channel(2, Purpose.FORWARD);
+                var stub = ProduceServiceGrpc.newFutureStub(channel);
+                assertReachesPeer(stub.append(AppendRequest.getDefaultInstance()));
+
+                // When the peer stops reading, as during a garbage collection
+                var paused = new CompletableFuture<Void>();
+                peerLoops
+                        .workers()
+                        .execute(
+                                () -> {
+                                    paused.complete(null);
+                                    resume.join();
+                                });
+                paused.join();
+                var batch = ByteString.copyFrom(new byte[1 << 20]);
+                var call = stub.append(AppendRequest.newBuilder().setRecordBatch(batch).build());
+
+                Await.await("the call waits")
+                        .during(Duration.ofSeconds(4))
+                        .failFast(call::isDone)
+                        .until(() -> !call.isDone());
+                resume.complete(null);
+                assertReachesPeer(call);
+            } finally {
+                resume.complete(null);
+                server.shutdownNow();
+            }
+        }
+    }
+
+    /// The peer has no services, so this error is its response.
+    private static void assertReachesPeer(Future<?> call) {
+        assertThat(call)
+                .failsWithin(Await.TIMEOUT)
+                .withThrowableThat()
+                .withMessageContaining("UNIMPLEMENTED");
     }
 
     private ManagedChannel channel(int node, Purpose purpose) {
