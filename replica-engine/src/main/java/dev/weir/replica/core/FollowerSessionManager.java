@@ -33,7 +33,7 @@ final class FollowerSessionManager {
 
     /// The gap between ticks above which the leader assumes that it was paused itself, and gives
     /// followers the same time again to respond. A leader with a lagging follower normally gets a
-    /// tick every 50 ms.
+    /// tick every 50 to 500 ms.
     static final long PAUSE_MS = 2_000;
 
     private final ReplicaContext context;

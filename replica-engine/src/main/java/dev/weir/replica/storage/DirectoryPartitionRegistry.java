@@ -37,7 +37,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -69,7 +68,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private final LogDirectory directory;
     private final PartitionContext context;
     private final Executor recovery;
-    private final AtomicBoolean isTickQueued = new AtomicBoolean();
+    private final TickPacer tickPacer = new TickPacer();
 
     /// The high watermarks read from the checkpoint at startup, except those of partitions whose
     /// files are gone.
@@ -759,20 +758,24 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         return open.isEmpty();
     }
 
-    /// Queues a tick for each partition that needs one.
+    /// Queues a tick for each partition that needs one. Only the timer's thread may call it.
     void tick() {
-        var due = openPartitions().stream().filter(LocalPartition::wantsTicks).toList();
-        if (due.isEmpty() || !isTickQueued.compareAndSet(false, true)) {
+        if (!tickPacer.isDue(context.clocks().monotonicMs())) {
             return;
         }
-        // One task serves all partitions, so that their messages share frames.
-        context.threads()
-                .workers()
-                .execute(
-                        () -> {
-                            isTickQueued.set(false);
-                            OutputCork.forEach(due, LocalPartition::tickInline);
-                        });
+        var due = openPartitions().stream().filter(LocalPartition::wantsTicks).toList();
+        if (!due.isEmpty()) {
+            tickPacer.onQueued();
+            // One task serves all partitions, so that their messages share frames.
+            context.threads().workers().execute(() -> runTicks(due));
+        }
+    }
+
+    private void runTicks(List<LocalPartition> due) {
+        long startMs = context.clocks().monotonicMs();
+        tickPacer.onStarted(startMs);
+        OutputCork.forEach(due, LocalPartition::tickInline);
+        tickPacer.onFinished(due.size(), startMs, context.clocks().monotonicMs());
     }
 
     /// Starts retention and compaction for the directory's partitions.
