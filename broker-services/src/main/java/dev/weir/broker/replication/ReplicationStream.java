@@ -62,6 +62,7 @@ final class ReplicationStream implements FrameOutbox.Owner {
     private final FrameOutbox outbox;
     private final TransferProgress progress;
     private final Set<TopicIdPartition> partitions = ConcurrentHashMap.newKeySet();
+    private final SessionRetryLimiter retries = new SessionRetryLimiter();
     private final AtomicBoolean ended = new AtomicBoolean();
     private volatile @Nullable UUID peerIncarnation;
     private volatile boolean paused;
@@ -134,9 +135,13 @@ final class ReplicationStream implements FrameOutbox.Owner {
     }
 
     /// Queues the message for sending. If the stream has ended or its queue is full, drops the
-    /// message and reports a broken link to the partition.
+    /// message and reports a broken link to the partition. [SessionRetryLimiter] may drop a retry.
     void send(PartitionMessage message) {
         track(message.partition());
+        if (message.message() instanceof ReplicaMessage.OpenSession open
+                && !retries.tryAdmit(message.partition(), open.session())) {
+            return;
+        }
         if (outbox.offer(message)) {
             return;
         }
@@ -222,6 +227,7 @@ final class ReplicationStream implements FrameOutbox.Owner {
             return;
         }
         track(entry.partition());
+        retries.onResponse(entry.partition(), entry.message().session());
         context.inbox().receive(peer.node(), peer.lane(), entry.partition(), entry.message());
     }
 
@@ -252,6 +258,7 @@ final class ReplicationStream implements FrameOutbox.Owner {
     /// Checks that the peer is alive. Called by the timer, never concurrently. If the check throws,
     /// the stream is ended, because an unresponsive peer would otherwise go undetected.
     void tick() {
+        retries.tick();
         try {
             checkLiveness();
         } catch (RuntimeException | Error e) {
