@@ -465,8 +465,9 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.longInteger(100, 600_000),
                     "ms",
                     "2000",
-                    "The time without a heartbeat after which the controller fences the node. Must"
-                            + " be greater than `broker.heartbeat.interval.ms`.");
+                    "The time without a heartbeat after which the controller fences the node. Each"
+                        + " of its replicas beyond 500 adds 1 ms, up to 7 s. Must be greater than"
+                        + " `broker.heartbeat.interval.ms`.");
     public static final BrokerConfigKey<Long> REPLICA_LAG_TIME_MAX_MS =
             optional(
                     "replica.lag.time.max.ms",

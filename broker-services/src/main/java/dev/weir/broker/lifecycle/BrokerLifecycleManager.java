@@ -268,18 +268,21 @@ public final class BrokerLifecycleManager implements AutoCloseable {
         var current = new TreeMap<TopicIdPartition, ReplicaFault>();
         var stalled = updateStalled();
         for (var partition : node.partitions().all()) {
-            var status = partition.status();
             var fault = partition.fault();
             if (fault.isPresent()) {
-                current.put(status.id(), toReplicaFault(fault.get()));
-            } else if (stalled && status.durableEndOffset() < status.logEndOffset()) {
-                current.put(status.id(), ReplicaFault.SLOW);
+                current.put(partition.id(), toReplicaFault(fault.get()));
+            } else if (stalled && awaitsFlush(partition.status())) {
+                current.put(partition.id(), ReplicaFault.SLOW);
             }
         }
         if (!current.equals(faults)) {
             faults = current;
             step(new LifecycleEvent.FaultyReplicas(current));
         }
+    }
+
+    private static boolean awaitsFlush(PartitionStatus status) {
+        return status.durableEndOffset() < status.logEndOffset();
     }
 
     private boolean updateStalled() {

@@ -136,7 +136,11 @@ final class QuorumMemberWatchdog implements AutoCloseable {
         }
         var lateMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - checkedNs) - CHECK_MS;
         if (lateMs > PAUSE_WARN_MS) {
-            LOG.warn("This process or its machine was paused for {} ms", lateMs);
+            // The pause may have begun at any time since the previous check.
+            LOG.warn(
+                    "This process or its machine was paused for {} to {} ms",
+                    lateMs,
+                    lateMs + CHECK_MS);
         }
         if (!log.isHealthy()) {
             halt.onMemberStopped(MetadataStateMachine.STOPPED);

@@ -252,7 +252,7 @@ public final class ActiveController {
     }
 
     private void tick(long nowMs, List<ControllerEffect> effects) {
-        var ended = sessions.tick(latestImage().brokers(), nowMs);
+        var ended = sessions.tick(latestImage().brokers(), latestImage().topics(), nowMs);
         effects.addAll(ended);
         isMaintenanceDue |= !ended.isEmpty();
         guard.tick(latestImage().brokers(), sessions.liveBrokers(latestImage().brokers()));

@@ -5,6 +5,7 @@ import dev.weir.metadata.controller.core.ControllerEffect.SessionEnded;
 import dev.weir.metadata.controller.core.ControllerEffect.SessionEnded.Cause;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
+import dev.weir.metadata.image.TopicsImage;
 import dev.weir.metadata.timing.core.PauseHistory;
 import dev.weir.metadata.timing.core.WindowedMax;
 
@@ -35,7 +36,8 @@ import java.util.UUID;
 /// that brokers are not fenced for a pause of the controller.
 ///
 /// Timeouts are extended while ticks are repeatedly late, and a broker is slow only in comparison
-/// with the others (ADR 0028).
+/// with the others (ADR 0028). A silent broker whose stream is still open may be collecting
+/// garbage, and gets more time the more replicas a failover would affect (ADR 0042).
 ///
 /// Not thread-safe: owned by the controller. Its size is bounded by the open streams and the
 /// registered brokers.
@@ -43,6 +45,12 @@ final class BrokerHeartbeatManager {
 
     /// A broker is slow if its work waits this many times as long as that of the fastest other one.
     static final int SLOW_FACTOR = 4;
+
+    /// The number of replicas from which each further one extends a session by 1 ms.
+    private static final int REPLICAS_WITHOUT_EXTENSION = 500;
+
+    /// The limit of that extension. With the default timeout, it comes to Kafka's 9 s.
+    private static final long MAX_REPLICA_EXTENSION_MS = 7_000;
 
     private record Key(int nodeId, UUID incarnation) {}
 
@@ -54,6 +62,11 @@ final class BrokerHeartbeatManager {
         private int streamCount;
         private long deadlineMs;
         private long metadataOffset;
+
+        /// Whether the deadline includes the extension for the broker's replicas. Counting them
+        /// visits every partition, so it is done only once a heartbeat is overdue. The broker's
+        /// last report is then out of date.
+        private boolean isExtended;
 
         /// Whether the broker's oldest work has waited longer than the session timeout, and far
         /// longer than that of other brokers.
@@ -71,6 +84,16 @@ final class BrokerHeartbeatManager {
         /// at some time during the overload. While all are under pressure, moving leaderships would
         /// only overload the last one.
         private boolean isDemotedForGc;
+
+        void extend(long extensionMs) {
+            deadlineMs += extensionMs;
+            isExtended = extensionMs > 0;
+        }
+
+        void renew(long newDeadlineMs) {
+            deadlineMs = newDeadlineMs;
+            isExtended = false;
+        }
     }
 
     /// The state of a registered process that has no open stream.
@@ -113,7 +136,7 @@ final class BrokerHeartbeatManager {
     void onStreamOpened(int nodeId, UUID incarnation, long nowMs) {
         var stream = streams.computeIfAbsent(new Key(nodeId, incarnation), _ -> new StreamState());
         stream.streamCount++;
-        stream.deadlineMs = nowMs + settings.sessionTimeoutMs();
+        stream.renew(nowMs + settings.sessionTimeoutMs());
         var disconnected = disconnectedBrokers.get(nodeId);
         if (disconnected != null && disconnected.incarnation().equals(incarnation)) {
             disconnectedBrokers.remove(nodeId);
@@ -145,7 +168,7 @@ final class BrokerHeartbeatManager {
             throw new IllegalStateException("no session for " + key);
         }
         var wasUnfit = isUnfit(stream);
-        stream.deadlineMs = nowMs + settings.sessionTimeoutMs();
+        stream.renew(nowMs + settings.sessionTimeoutMs());
         stream.metadataOffset =
                 Math.max(stream.metadataOffset, heartbeat.heartbeat().metadataOffset());
         stream.workAge.record(heartbeat.heartbeat().stallMs(), lastTickMs);
@@ -210,11 +233,11 @@ final class BrokerHeartbeatManager {
     /// Expires the sessions whose deadline has passed.
     ///
     /// @return a `SessionEnded` effect for each registered process whose session expired
-    List<ControllerEffect> tick(BrokersImage brokers, long nowMs) {
+    List<ControllerEffect> tick(BrokersImage brokers, TopicsImage topics, long nowMs) {
         var lateMs = Math.max(0, nowMs - lastTickMs - settings.tickMs());
         lastTickMs = nowMs;
         pauses.tick(nowMs);
-        long extensionMs = pauses.timeoutExtensionMs();
+        long pauseExtensionMs = pauses.timeoutExtensionMs();
         for (var disconnected : disconnectedBrokers.entrySet()) {
             disconnected.setValue(
                     disconnected
@@ -226,7 +249,10 @@ final class BrokerHeartbeatManager {
         for (var entry : new TreeMap<>(streams).entrySet()) {
             var stream = entry.getValue();
             stream.deadlineMs += lateMs;
-            if (nowMs > stream.deadlineMs + extensionMs) {
+            if (nowMs > stream.deadlineMs && !stream.isExtended) {
+                stream.extend(replicaExtensionMs(entry.getKey().nodeId(), topics));
+            }
+            if (nowMs > stream.deadlineMs + pauseExtensionMs) {
                 streams.remove(entry.getKey());
                 markUnresponsive(entry.getKey(), stream.deadlineMs, brokers);
             }
@@ -234,7 +260,7 @@ final class BrokerHeartbeatManager {
         var ended = new ArrayList<ControllerEffect>();
         for (var entry : disconnectedBrokers.entrySet()) {
             var disconnected = entry.getValue();
-            if (!disconnected.isExpired() && nowMs > disconnected.deadlineMs() + extensionMs) {
+            if (!disconnected.isExpired() && nowMs > disconnected.deadlineMs() + pauseExtensionMs) {
                 entry.setValue(disconnected.expire());
                 ended.add(
                         new SessionEnded(
@@ -242,6 +268,12 @@ final class BrokerHeartbeatManager {
             }
         }
         return ended;
+    }
+
+    private static long replicaExtensionMs(int nodeId, TopicsImage topics) {
+        long replicas =
+                topics.all().stream().mapToLong(topic -> topic.replicaCountOn(nodeId)).sum();
+        return Math.clamp(replicas - REPLICAS_WITHOUT_EXTENSION, 0, MAX_REPLICA_EXTENSION_MS);
     }
 
     private void onNetworkStalled(Key process, BrokersImage brokers, long nowMs) {
@@ -301,6 +333,7 @@ final class BrokerHeartbeatManager {
                         .filter(
                                 entry ->
                                         entry.getKey().nodeId() != nodeId
+                                                && !entry.getValue().isExtended
                                                 && entry.getValue().gcPressure != null)
                         .mapToLong(entry -> entry.getValue().workAge.get(lastTickMs))
                         .min()
@@ -337,6 +370,7 @@ final class BrokerHeartbeatManager {
         for (var broker : brokers.all()) {
             var stream = streams.get(new Key(broker.nodeId(), broker.incarnation()));
             if (stream != null
+                    && !stream.isExtended
                     && stream.gcPressure == GcPressure.NORMAL
                     && !isUnfit(stream)
                     && !broker.isFenced()

@@ -8,12 +8,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.metadata.controller.core.ControllerEvent.HeartbeatReceived;
 import dev.weir.metadata.controller.core.ControllerEvent.ProbeFinished;
 import dev.weir.metadata.image.BrokersImage;
+import dev.weir.metadata.image.TopicsImage;
 import dev.weir.metadata.record.BrokerFenced;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.TopicCreated;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -28,6 +34,7 @@ class BrokerHeartbeatManagerTest {
 
     private final BrokerHeartbeatManager sessions =
             new BrokerHeartbeatManager(ControllerSettings.DEFAULT);
+    private TopicsImage topics = TopicsImage.EMPTY;
     private long nowMs = 10_000;
 
     BrokerHeartbeatManagerTest() {
@@ -75,6 +82,31 @@ class BrokerHeartbeatManagerTest {
 
         // Then
         assertThat(sessions.expiredBrokers(BROKERS)).containsExactly(unresponsive);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"500, 2000", "4500, 6000", "10000, 9000"})
+    void sessionTimeoutGrowsWithTheReplicasOfTheBroker(int replicas, long timeoutMs) {
+        // Given that only broker 1 has replicas
+        var topic = ControllerFixtures.TOPIC;
+        var state = ControllerFixtures.partition(1, List.of(1), List.of());
+        var records = new ArrayList<MetadataRecord>(List.of(new TopicCreated(topic, "orders")));
+        IntStream.range(0, replicas)
+                .forEach(i -> records.add(new PartitionCreated(topic, i, state)));
+        topics = ControllerFixtures.live(3).with(records).topics();
+        open(1);
+        open(2);
+
+        // When it pauses twice
+        advance(timeoutMs - TICK);
+        assertThat(heartbeat(1, 0, 0)).as("opens a new session").isFalse();
+        assertThat(heartbeat(2, 0, 0)).as("opens a new session").isEqualTo(timeoutMs > TIMEOUT);
+        advance(timeoutMs - TICK);
+
+        // Then
+        assertThat(sessions.liveBrokers(BROKERS)).contains(1);
+        advance(2 * TICK);
+        assertThat(sessions.expiredBrokers(BROKERS)).contains(1);
     }
 
     @Test
@@ -126,7 +158,7 @@ class BrokerHeartbeatManagerTest {
 
         // When: the controller pauses for much longer than the timeout.
         nowMs += 10 * TIMEOUT;
-        sessions.tick(BROKERS, nowMs);
+        sessions.tick(BROKERS, topics, nowMs);
 
         // Then
         assertThat(sessions.expiredBrokers(BROKERS)).isEmpty();
@@ -144,7 +176,7 @@ class BrokerHeartbeatManagerTest {
 
         // When
         nowMs += 10 * TIMEOUT;
-        sessions.tick(BROKERS, nowMs);
+        sessions.tick(BROKERS, topics, nowMs);
 
         // Then
         assertThat(sessions.expiredBrokers(BROKERS)).isEmpty();
@@ -312,12 +344,12 @@ class BrokerHeartbeatManagerTest {
 
         sessions.onHeartbeat(stalled, BROKERS, nowMs);
         nowMs += TICK;
-        assertThat(sessions.tick(BROKERS, nowMs)).hasSize(1);
+        assertThat(sessions.tick(BROKERS, topics, nowMs)).hasSize(1);
         assertThat(sessions.expiredBrokers(BROKERS)).containsExactly(1);
 
         sessions.onHeartbeat(stalled, BROKERS, nowMs);
         nowMs += TICK;
-        assertThat(sessions.tick(BROKERS, nowMs)).as("once").isEmpty();
+        assertThat(sessions.tick(BROKERS, topics, nowMs)).as("once").isEmpty();
         assertThat(sessions.liveBrokers(BROKERS)).containsExactly(2);
 
         assertThat(heartbeat(1, 5, 0)).isTrue();
@@ -365,7 +397,7 @@ class BrokerHeartbeatManagerTest {
     private void advance(long ms) {
         for (var passed = 0L; passed < ms; passed += TICK) {
             nowMs += TICK;
-            sessions.tick(BROKERS, nowMs);
+            sessions.tick(BROKERS, topics, nowMs);
         }
     }
 }
