@@ -58,6 +58,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -370,10 +371,18 @@ class MemoryLimitsIT {
     }
 
     @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void servesLargeResponsesWhileOtherClientsNeverReadTheirs() throws IOException {
         var request = describeConfigs(1_000);
-        for (int i = 0; i < 60; i++) {
-            open(LEADER, ApiKeys.DESCRIBE_CONFIGS, 4).send(request);
+        var stalled = new ArrayList<RawKafkaConnection>();
+        while (stalled.size() < 60) {
+            stalled.add(open(LEADER, ApiKeys.DESCRIBE_CONFIGS, 4));
+            stalled.getLast().send(request);
+        }
+        // All connections have the same owner, so a further request would wait behind these. That
+        // takes minutes on a busy machine, where the node pauses the owner after each request.
+        for (var connection : stalled) {
+            connection.awaitResponseOrClose();
         }
 
         awaitCluster("a client that reads is served")

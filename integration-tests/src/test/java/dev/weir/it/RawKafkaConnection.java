@@ -13,6 +13,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 
 /// A socket that sends Kafka requests of one API to one node, and reads a response only when
@@ -43,6 +44,17 @@ final class RawKafkaConnection implements AutoCloseable {
         var bytes = new byte[in.readInt()];
         in.readFully(bytes);
         return type.cast(AbstractResponse.parseResponse(ByteBuffer.wrap(bytes), header).data());
+    }
+
+    /// Waits until a response starts to arrive or the node closes the connection. Reads one byte,
+    /// so [#receive] must not follow. Only the test's own timeout limits the wait.
+    void awaitResponseOrClose() throws IOException {
+        socket.setSoTimeout(0);
+        try {
+            var _ = socket.getInputStream().read();
+        } catch (SocketException _) {
+            // The node has reset the connection.
+        }
     }
 
     @Override
