@@ -12,14 +12,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /// Tests the simulator itself: injects each [Mutation] into the production code and checks that
 /// some seed violates an expected invariant.
 ///
-/// The search runs with `-Plong`. Add `-Dsim.mutations=all` to include the mutations that need many
-/// seeds.
+/// The search runs with `-Dshard=mutations`. Add `-Dsim.mutations=all` to include the mutations
+/// that need many seeds.
 class MutationTest {
 
     private static final boolean IS_ALL = "all".equals(System.getProperty("sim.mutations"));
@@ -33,58 +32,59 @@ class MutationTest {
     /// if a change has invalidated their likely seed.
     private static final long MAX_TRANSACTION_SEEDS = 2_000;
 
+    private static final List<Suite> QUICK =
+            List.of(
+                    new Suite(SimulationScenario.CLUSTER, ClusterMutations.QUICK),
+                    new Suite(SimulationScenario.CLUSTER, NodeIdentityMutations.QUICK),
+                    new Suite(SimulationScenario.CLUSTER, ReassignmentMutations.QUICK),
+                    new Suite(SimulationScenario.GROUPS, GroupMutations.QUICK),
+                    new Suite(SimulationScenario.GROUPS, CoordinatorMutations.QUICK),
+                    new Suite(SimulationScenario.CLASSIC, ClassicGroupMutations.QUICK),
+                    new Suite(SimulationScenario.FORWARDING, ForwardingMutations.QUICK),
+                    new Suite(SimulationScenario.SEARCHES, LeaderSearchMutations.QUICK),
+                    new Suite(SimulationScenario.VOTERS, VoterMutations.QUICK),
+                    new Suite(SimulationScenario.TRANSACTIONS, TransactionMutations.QUICK),
+                    new Suite(SimulationScenario.JOURNAL, JournalMutations.QUICK),
+                    new Suite(SimulationScenario.MISTAKES, MistakeMutations.QUICK));
+
+    private static final List<Suite> RARE =
+            List.of(
+                    new Suite(SimulationScenario.CLUSTER, ClusterMutations.RARE),
+                    new Suite(SimulationScenario.GROUPS, GroupMutations.RARE),
+                    new Suite(SimulationScenario.FORWARDING, ForwardingMutations.RARE),
+                    new Suite(SimulationScenario.VOTERS, VoterMutations.RARE),
+                    new Suite(SimulationScenario.TRANSACTIONS, TransactionMutations.RARE));
+
+    /// Mutations, and the scenario that must detect them.
+    private record Suite(SimulationScenario scenario, List<Mutation> mutations) {}
+
     @Test
-    @Tag("long")
+    @Tag("mutations")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void simulatorDetectsEveryMutation() {
         var undetected = Collections.synchronizedList(new ArrayList<String>());
         try (var threads =
                 Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors())) {
-            var search =
-                    (BiConsumer<SimulationScenario, List<Mutation>>)
-                            (scenario, mutations) -> {
-                                for (var mutation : mutations) {
-                                    threads.execute(() -> search(scenario, mutation, undetected));
-                                }
-                            };
-            search.accept(SimulationScenario.CLUSTER, ClusterMutations.QUICK);
-            search.accept(SimulationScenario.CLUSTER, NodeIdentityMutations.QUICK);
-            search.accept(SimulationScenario.CLUSTER, ReassignmentMutations.QUICK);
-            search.accept(SimulationScenario.GROUPS, GroupMutations.QUICK);
-            search.accept(SimulationScenario.GROUPS, CoordinatorMutations.QUICK);
-            search.accept(SimulationScenario.CLASSIC, ClassicGroupMutations.QUICK);
-            search.accept(SimulationScenario.FORWARDING, ForwardingMutations.QUICK);
-            search.accept(SimulationScenario.SEARCHES, LeaderSearchMutations.QUICK);
-            search.accept(SimulationScenario.VOTERS, VoterMutations.QUICK);
-            search.accept(SimulationScenario.TRANSACTIONS, TransactionMutations.QUICK);
-            search.accept(SimulationScenario.JOURNAL, JournalMutations.QUICK);
-            search.accept(SimulationScenario.MISTAKES, MistakeMutations.QUICK);
-            if (IS_ALL) {
-                search.accept(SimulationScenario.CLUSTER, ClusterMutations.RARE);
-
-                search.accept(SimulationScenario.GROUPS, GroupMutations.RARE);
-                search.accept(SimulationScenario.FORWARDING, ForwardingMutations.RARE);
-                search.accept(SimulationScenario.VOTERS, VoterMutations.RARE);
-                search.accept(SimulationScenario.TRANSACTIONS, TransactionMutations.RARE);
+            for (var suite : IS_ALL ? allSuites() : QUICK) {
+                for (var mutation : suite.mutations()) {
+                    threads.execute(() -> search(suite.scenario(), mutation, undetected));
+                }
             }
         }
 
         assertThat(undetected).isEmpty();
     }
 
-    /// The default run does not search for the rare mutations, so they could go stale unnoticed.
+    /// The search does not run for every commit, so a mutation could go stale unnoticed.
     @Test
     @Tag("long")
-    void rareMutationsStillApplyAndCompile() {
-        assertThat(
-                        Stream.of(
-                                        ClusterMutations.RARE,
-                                        GroupMutations.RARE,
-                                        ForwardingMutations.RARE,
-                                        VoterMutations.RARE,
-                                        TransactionMutations.RARE)
-                                .flatMap(List::stream))
-                .allSatisfy(MutatedClassLoader::of);
+    @Timeout(value = 1, unit = TimeUnit.HOURS)
+    void mutationsStillApplyAndCompile() {
+        assertThat(allSuites()).flatMap(Suite::mutations).allSatisfy(MutatedClassLoader::of);
+    }
+
+    private static List<Suite> allSuites() {
+        return Stream.concat(QUICK.stream(), RARE.stream()).toList();
     }
 
     private static void search(
