@@ -65,7 +65,7 @@ class FromKafkaDocTest {
     /// as long beside the other tests.
     @Test
     @Timeout(600)
-    @Tag("long")
+    @Tag("tools")
     void documentedCommandsExitAsDocumented() throws Exception {
         address = "127.0.0.1:" + FreePorts.next();
         Files.writeString(directory.resolve("orders.txt"), "k1:a\nk2:b\nk3:c\n");

@@ -83,7 +83,7 @@ class BinaryIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("tools")
     void concurrentFirstStartsSucceedAndLeaveOneDirectory() throws IOException {
         var empty = createUserHome(directory);
 
@@ -97,7 +97,7 @@ class BinaryIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("tools")
     void unwritableHomeWarnsOnceAndUsesFallbackDirectory() throws IOException {
         // Given a `.cache` that is a file, so that not even root can create a directory in it
         Files.writeString(directory.resolve(".cache"), "");
@@ -146,7 +146,7 @@ class BinaryIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("tools")
     void unpacksAgainAfterPartialDeletion() throws IOException {
         var environment = createUserHome(directory);
         weir.run(environment, "--version").assertSucceeded();
@@ -160,7 +160,7 @@ class BinaryIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("tools")
     void missingAndTruncatedFilesAreRestoredAndIntactOnesKept() throws IOException {
         var environment = createUserHome(directory);
         weir.run(environment, "--version").assertSucceeded();
@@ -182,7 +182,7 @@ class BinaryIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("tools")
     void runningNodeSurvivesTheDeletionOfAllUnpackedFiles() throws Exception {
         var cache = directory.resolve("cache").toString();
         var data = directory.resolve("cluster");
@@ -208,7 +208,7 @@ class BinaryIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("tools")
     void sharedUnpackDirectoryIsReusedByAnotherUser() throws IOException {
         // Given the steps of docs/guides/operations.md, all run by the same user
         var sharedDirectory = Files.createDirectory(directory.resolve("lib")).toString();
@@ -231,7 +231,7 @@ class BinaryIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("tools")
     void doesNotUnpackIntoHomeThatMayBecomeDataDirectory() throws IOException {
         var data = Files.createDirectory(directory.resolve("data"));
         Files.createDirectory(data.resolve("lost+found"));
@@ -316,7 +316,7 @@ class BinaryIT {
 
     /// Simulates a host on which `/tmp` is mounted `noexec`.
     @Test
-    @Tag("long")
+    @Tag("tools")
     void nativeCodecsWorkWithoutUsableTempDirectory() throws Exception {
         // Given a cluster that has no temporary directory to extract a native library to
         var options = "-Djava.io.tmpdir=" + directory.resolve("missing");

@@ -17,7 +17,7 @@ import java.util.List;
 /// Tests the `weir bench` and `weir log` commands by running the binary against real nodes and
 /// their files.
 @Order(1)
-@Tag("long")
+@Tag("tools")
 class CliToolsIT {
 
     @TempDir Path directory;

@@ -15,7 +15,7 @@ import java.nio.file.Path;
 
 /// Builds and runs the first example of `docs/guides/clients.md` as separate Maven projects, with
 /// and without Spring Boot.
-@Tag("long")
+@Tag("tools")
 class DownstreamProjectIT {
 
     private static final Path ROOT = Path.of("..");

@@ -52,7 +52,7 @@ class ExamplesIT {
     @TempDir Path directory;
 
     @Test
-    @Tag("long")
+    @Tag("tools")
     void javaExampleSurvivesLeaderAndCoordinatorFailure() {
         assertSurvivesLeaderAndCoordinatorFailure(Language.JAVA);
     }
@@ -97,7 +97,7 @@ class ExamplesIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("tools")
     void javaExampleHandlesRecordsOfAnySize() {
         assertHandlesRecordsOfAnySize(Language.JAVA);
     }
@@ -136,7 +136,7 @@ class ExamplesIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("tools")
     void javaExampleConnectsWithProfile() {
         assertConnectsWithProfile(Language.JAVA);
     }

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 
 /// Runs Kafka's command-line tools and Kafka Connect as separate processes against the `weir`
 /// binary.
-@Tag("long")
+@Tag("tools")
 class KafkaToolsIT {
 
     private static final String TOOLS = "org.apache.kafka.tools.";

@@ -46,7 +46,7 @@ class TextRoundTripIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("tools")
     void textRoundTripsWithEveryCodec() {
         var text = SampleText.ofLines(6_000);
         for (var codec : new String[] {"gzip", "snappy", "lz4", "zstd"}) {
@@ -61,7 +61,7 @@ class TextRoundTripIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("tools")
     void printsKeysAndPartitionsInRequestedFormat() {
         node.run("topic", "create", "keyed", "--partitions", "3").assertSucceeded();
 
@@ -93,7 +93,7 @@ class TextRoundTripIT {
     }
 
     @Test
-    @Tag("long")
+    @Tag("tools")
     void consumeStartsAtOffsetAndStopsAfterCount() {
         node.run("topic", "create", "some", "--partitions", "1").assertSucceeded();
         node.runWithInput("0\n1\n2\n3\n4".getBytes(), "produce", "some").assertSucceeded();
