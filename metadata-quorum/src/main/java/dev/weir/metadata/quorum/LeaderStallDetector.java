@@ -29,6 +29,10 @@ final class LeaderStallDetector {
     /// cluster in which all disks are slow can make progress.
     static final long MAX_TIMEOUT_MS = 16_000;
 
+    /// The minimum timeout while an entry waits only for the followers. If they are slow, none of
+    /// them would be a better leader, but their responses may also have been lost.
+    static final long FOLLOWER_TIMEOUT_MS = 8_000;
+
     /// The timeout is reset after this node has led for this long without a stall.
     static final long TIMEOUT_RESET_MS = 60_000;
 
@@ -45,6 +49,9 @@ final class LeaderStallDetector {
     private long waitingSinceMs = NEVER;
     private long doneIndexAtWaitStart;
 
+    /// When an entry was last seen waiting for the followers.
+    private long followerWaitSeenMs = NEVER;
+
     /// Whether any voter has flushed the entry after `doneIndexAtWaitStart`.
     private boolean isFlushed;
 
@@ -56,11 +63,19 @@ final class LeaderStallDetector {
     /// @param doneIndex the last index that this node has both flushed and applied
     /// @param flushedIndex the last index that at least one voter has flushed
     /// @param lastIndex the last index in this node's log
+    /// @param isWaitingForFollowers whether this node has flushed the entry after `doneIndex`, but
+    ///   a majority has not. False for a new leader's first entry, because no later entry can
+    ///   replace its lost response.
     /// @param workAgeMs how long this node's oldest other work has been waiting. It counts only
     ///   after [#GRACE_PERIOD_MS], when the other nodes have reported theirs.
     /// @param toleratedMs the delay that is currently normal in the cluster
     record Sample(
-            long doneIndex, long flushedIndex, long lastIndex, long workAgeMs, long toleratedMs) {}
+            long doneIndex,
+            long flushedIndex,
+            long lastIndex,
+            boolean isWaitingForFollowers,
+            long workAgeMs,
+            long toleratedMs) {}
 
     /// Records that this node is not the leader, or that no other voter could replace it.
     void onNotLeader() {
@@ -98,7 +113,16 @@ final class LeaderStallDetector {
         }
         // While no voter has flushed the entry, another leader would do no better.
         long entryLimitMs = isFlushed ? SLOW_FACTOR * fastestFlush.get(nowMs) : MAX_TIMEOUT_MS;
-        return nowMs - waitingSinceMs >= Math.max(limitMs, entryLimitMs) && declareStalled();
+        return isEntryOverdue(sample, Math.max(limitMs, entryLimitMs), nowMs) && declareStalled();
+    }
+
+    /// The wait for the followers does not count towards this node's time to apply the entry.
+    private boolean isEntryOverdue(Sample sample, long limitMs, long nowMs) {
+        if (sample.isWaitingForFollowers) {
+            followerWaitSeenMs = nowMs;
+            return nowMs - waitingSinceMs >= Math.max(limitMs, FOLLOWER_TIMEOUT_MS);
+        }
+        return nowMs - Math.max(waitingSinceMs, followerWaitSeenMs) >= limitMs;
     }
 
     /// Returns whether this node was the leader at the last check.

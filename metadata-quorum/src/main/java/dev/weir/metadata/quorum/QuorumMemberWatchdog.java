@@ -157,13 +157,16 @@ final class QuorumMemberWatchdog implements AutoCloseable {
                     Math.max(
                             toleratedWorkMs.getAsLong(),
                             LeaderStallDetector.MIN_TIMEOUT_MS + pauses.timeoutExtensionMs());
-            if (log.isStalled(stallDetector, ageMs, toleratedMs, nowMs)) {
+            var stall = log.checkForStall(stallDetector, ageMs, toleratedMs, nowMs);
+            if (stall.isPresent()) {
                 // Resign before logging, because blocked log output may be the cause of the stall.
                 log.resign();
-                LOG.warn(
-                        "This node is stepping down as the controller because it is not making"
-                                + " progress; check whether its disk hangs or the other voters are"
-                                + " unreachable");
+                LOG.atWarn()
+                        .addKeyValue("state", stall.get())
+                        .log(
+                                "This node is stepping down as the controller because it is not"
+                                    + " making progress; check whether its disk hangs or the other"
+                                    + " voters are unreachable");
             } else if (nowMs >= handOverAtMs && !successors.get().isEmpty()) {
                 handOverAtMs = nowMs + HAND_OVER_RETRY_MS;
                 log.transferLeadershipToHealthy(successors.get());

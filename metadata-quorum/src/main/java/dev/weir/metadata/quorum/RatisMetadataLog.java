@@ -446,28 +446,40 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                 || state == LifeCycle.State.PAUSED;
     }
 
-    /// Returns whether this node is a stalled leader that should step down. A sole voter never is.
+    /// Passes this node's state to the detector, and returns that state if the node is a stalled
+    /// leader that should step down. A sole voter never is.
     ///
     /// @param workAgeMs how long the node's oldest other work has been waiting
     /// @param toleratedMs see [LeaderStallDetector.Sample]
-    boolean isStalled(LeaderStallDetector detector, long workAgeMs, long toleratedMs, long nowMs) {
+    Optional<LeaderStallDetector.Sample> checkForStall(
+            LeaderStallDetector detector, long workAgeMs, long toleratedMs, long nowMs) {
         var info = division.getInfo();
         if (!info.isLeader() || isSoleVoter()) {
             detector.onNotLeader();
-            return false;
+            return Optional.empty();
         }
         var log = division.getRaftLog();
         var lastIndex = lastIndex();
-        var doneIndex = Math.min(log.getFlushIndex(), info.getLastAppliedIndex());
+        long ownFlushedIndex = log.getFlushIndex();
+        var doneIndex = Math.min(ownFlushedIndex, info.getLastAppliedIndex());
         long[] matchIndices = info.getFollowerMatchIndices();
         long flushedIndex =
                 Math.max(
-                        log.getFlushIndex(),
+                        ownFlushedIndex,
                         matchIndices == null ? -1 : Arrays.stream(matchIndices).max().orElse(-1));
-        return detector.isStalled(
+        boolean isWaitingForFollowers =
+                info.isLeaderReady()
+                        && ownFlushedIndex > doneIndex
+                        && log.getLastCommittedIndex() <= doneIndex;
+        var sample =
                 new LeaderStallDetector.Sample(
-                        doneIndex, flushedIndex, lastIndex, workAgeMs, toleratedMs),
-                nowMs);
+                        doneIndex,
+                        flushedIndex,
+                        lastIndex,
+                        isWaitingForFollowers,
+                        workAgeMs,
+                        toleratedMs);
+        return detector.isStalled(sample, nowMs) ? Optional.of(sample) : Optional.empty();
     }
 
     /// Returns the last index in this node's log, or -1 if it is empty and there is no snapshot.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import static dev.weir.metadata.quorum.LeaderStallDetector.FOLLOWER_TIMEOUT_MS;
 import static dev.weir.metadata.quorum.LeaderStallDetector.GRACE_PERIOD_MS;
 import static dev.weir.metadata.quorum.LeaderStallDetector.MAX_TIMEOUT_MS;
 import static dev.weir.metadata.quorum.LeaderStallDetector.MIN_TIMEOUT_MS;
@@ -20,7 +21,7 @@ class LeaderStallDetectorTest {
 
     private boolean checkStalled(long done, long last, long passedMs) {
         nowMs += passedMs;
-        return detector.isStalled(new Sample(done, last, last, 0, 0), nowMs);
+        return detector.isStalled(new Sample(done, last, last, false, 0, 0), nowMs);
     }
 
     @Test
@@ -48,11 +49,13 @@ class LeaderStallDetectorTest {
 
     @Test
     void detectsStalledWorkOnlyAfterGracePeriod() {
-        assertThat(detector.isStalled(new Sample(10, 10, 10, MIN_TIMEOUT_MS, 0), nowMs)).isFalse();
-        nowMs += GRACE_PERIOD_MS;
-        assertThat(detector.isStalled(new Sample(10, 10, 10, MIN_TIMEOUT_MS - 1, 0), nowMs))
+        assertThat(detector.isStalled(new Sample(10, 10, 10, false, MIN_TIMEOUT_MS, 0), nowMs))
                 .isFalse();
-        assertThat(detector.isStalled(new Sample(10, 10, 10, MIN_TIMEOUT_MS, 0), nowMs)).isTrue();
+        nowMs += GRACE_PERIOD_MS;
+        assertThat(detector.isStalled(new Sample(10, 10, 10, false, MIN_TIMEOUT_MS - 1, 0), nowMs))
+                .isFalse();
+        assertThat(detector.isStalled(new Sample(10, 10, 10, false, MIN_TIMEOUT_MS, 0), nowMs))
+                .isTrue();
     }
 
     @Test
@@ -64,20 +67,24 @@ class LeaderStallDetectorTest {
 
     @Test
     void leaderStaysWhileTheOtherNodesAreAsSlow() {
-        assertThat(detector.isStalled(new Sample(10, 10, 10, 0, 0), 0)).isFalse();
+        assertThat(detector.isStalled(new Sample(10, 10, 10, false, 0, 0), 0)).isFalse();
 
-        assertThat(detector.isStalled(new Sample(10, 10, 10, 3_500, 11_200), GRACE_PERIOD_MS))
+        assertThat(
+                        detector.isStalled(
+                                new Sample(10, 10, 10, false, 3_500, 11_200), GRACE_PERIOD_MS))
                 .isFalse();
-        assertThat(detector.isStalled(new Sample(10, 10, 10, 11_200, 11_200), GRACE_PERIOD_MS))
+        assertThat(
+                        detector.isStalled(
+                                new Sample(10, 10, 10, false, 11_200, 11_200), GRACE_PERIOD_MS))
                 .isTrue();
     }
 
     @Test
     void entryMayTakeSeveralTimesAsLongAsOnTheFastestVoter() {
-        assertThat(detector.isStalled(new Sample(9, 9, 10, 0, 0), 0)).isFalse();
-        assertThat(detector.isStalled(new Sample(9, 9, 10, 0, 0), 2_900)).isFalse();
+        assertThat(detector.isStalled(new Sample(9, 9, 10, false, 0, 0), 0)).isFalse();
+        assertThat(detector.isStalled(new Sample(9, 9, 10, false, 0, 0), 2_900)).isFalse();
 
-        var flushedByFollower = new Sample(9, 10, 10, 0, 0);
+        var flushedByFollower = new Sample(9, 10, 10, false, 0, 0);
         assertThat(detector.isStalled(flushedByFollower, 3_000)).isFalse();
         assertThat(detector.isStalled(flushedByFollower, 11_999)).isFalse();
         assertThat(detector.isStalled(flushedByFollower, 12_000)).isTrue();
@@ -85,11 +92,31 @@ class LeaderStallDetectorTest {
 
     @Test
     void leaderStepsDownEventuallyIfNoVoterFlushesAnEntry() {
-        var unflushed = new Sample(9, 9, 10, 0, 0);
+        var unflushed = new Sample(9, 9, 10, false, 0, 0);
 
         assertThat(detector.isStalled(unflushed, 0)).isFalse();
         assertThat(detector.isStalled(unflushed, MAX_TIMEOUT_MS - 1)).isFalse();
         assertThat(detector.isStalled(unflushed, MAX_TIMEOUT_MS)).isTrue();
+    }
+
+    @Test
+    void leaderWaitsLongerForItsFollowersThanForItself() {
+        var uncommitted = new Sample(9, 10, 10, true, 0, 0);
+
+        assertThat(detector.isStalled(uncommitted, 0)).isFalse();
+        assertThat(detector.isStalled(uncommitted, FOLLOWER_TIMEOUT_MS - 1)).isFalse();
+        assertThat(detector.isStalled(uncommitted, FOLLOWER_TIMEOUT_MS)).isTrue();
+    }
+
+    @Test
+    void slowFollowersNeitherShortenNorExtendTheTimeToApplyAnEntry() {
+        var uncommitted = new Sample(9, 10, 10, true, 0, 0);
+        assertThat(detector.isStalled(uncommitted, 0)).isFalse();
+        assertThat(detector.isStalled(uncommitted, 7_000)).isFalse();
+
+        var committed = new Sample(9, 10, 10, false, 0, 0);
+        assertThat(detector.isStalled(committed, 7_000 + MIN_TIMEOUT_MS - 1)).isFalse();
+        assertThat(detector.isStalled(committed, 7_000 + MIN_TIMEOUT_MS)).isTrue();
     }
 
     @Test

@@ -93,6 +93,26 @@ class QuorumWithoutTimersTest {
         await("the follower is elected").until(() -> isLeader(2));
     }
 
+    @Test
+    @Tag("long")
+    void leaderStaysWhileItWaitsForASlowFollower() {
+        start(2);
+        var leader = voter(1);
+        long term = leader.status().term();
+        long delayMs = 2 * LeaderStallDetector.MIN_TIMEOUT_MS;
+        hooks.on(
+                Point.ENTRIES_ACCEPTED,
+                cluster.peerId(2),
+                _ -> resumed.completeOnTimeout(true, delayMs, TimeUnit.MILLISECONDS).join());
+
+        var outcome = leader.gateway().submit(VoterCluster.alterCommand("1"), Await.TIMEOUT);
+
+        assertThat(outcome.toCompletableFuture().join())
+                .isInstanceOf(CommandOutcome.Committed.class);
+        assertThat(resumed).isDone();
+        assertThat(leader.status().term()).isEqualTo(term);
+    }
+
     /// By default, Ratis abandons a request after 3 s.
     @Test
     @Tag("long")
