@@ -8,7 +8,7 @@ import java.util.List;
 /// Injected bugs in the forwarding of produce requests, which [ForwardingSimulation] must detect.
 final class ForwardingMutations {
 
-    /// Mutations that are detected within a few seeds. [MutationTest] always runs them.
+    /// Mutations that are detected within a few seeds. [MutationTest] runs them by default.
     static final List<Mutation> QUICK =
             List.of(
                     inForwarding(

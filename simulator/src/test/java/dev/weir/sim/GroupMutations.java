@@ -9,7 +9,7 @@ import java.util.List;
 /// Injected bugs in the group coordinator and the consumer, which [GroupSimulation] must detect.
 final class GroupMutations {
 
-    /// Mutations that are detected within a few seeds. [MutationTest] always runs them.
+    /// Mutations that are detected within a few seeds. [MutationTest] runs them by default.
     static final List<Mutation> QUICK =
             List.of(
                     inGroup(

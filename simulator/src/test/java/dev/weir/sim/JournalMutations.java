@@ -7,7 +7,7 @@ import java.util.List;
 
 /// Injected bugs in the write-ahead journal, which [JournalSimulation] must detect.
 final class JournalMutations {
-    /// Mutations that are detected within a few seeds. [MutationTest] always runs them.
+    /// Mutations that are detected within a few seeds. [MutationTest] runs them by default.
     static final List<Mutation> QUICK =
             List.of(
                     inLog(

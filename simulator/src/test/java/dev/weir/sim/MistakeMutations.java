@@ -12,7 +12,7 @@ import java.util.List;
 final class MistakeMutations {
     private static final String REPLICA = "replica-engine/src/main/java/dev/weir/replica/";
 
-    /// Mutations that are detected within a few seeds. [MutationTest] always runs them.
+    /// Mutations that are detected within a few seeds. [MutationTest] runs them by default.
     static final List<Mutation> QUICK =
             List.of(
                     // Records are deleted only on evidence (ADR 0044).
