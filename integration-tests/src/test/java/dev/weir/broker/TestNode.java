@@ -4,6 +4,7 @@ package dev.weir.broker;
 import static dev.weir.testkit.Await.await;
 
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.replica.storage.DirectoryOpener;
@@ -174,9 +175,13 @@ public final class TestNode implements AutoCloseable {
         if (isRunning) {
             throw new IllegalStateException("node " + config().nodeId() + " is already running");
         }
+        var current = config();
+        if (current.find(BrokerConfigKey.TLS_DIR) != null) {
+            QuorumTlsWarmUp.runOnce();
+        }
         node =
                 BrokerNode.launch(
-                        config(),
+                        current,
                         (reason, cause) ->
                                 halts.add(cause == null ? reason : reason + ": " + cause),
                         authenticator,

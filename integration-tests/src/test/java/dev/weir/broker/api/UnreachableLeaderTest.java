@@ -41,6 +41,7 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.FlushActivity;
+import dev.weir.testkit.Await;
 
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
@@ -54,7 +55,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /// Tests the explain service of a node that has no controller and cannot reach the leader named in
@@ -133,7 +133,7 @@ class UnreachableLeaderTest {
             try {
                 return request.apply(
                         ExplainServiceGrpc.newBlockingStub(channel)
-                                .withDeadlineAfter(10, TimeUnit.SECONDS));
+                                .withDeadlineAfter(Await.TIMEOUT));
             } finally {
                 channel.shutdownNow();
                 server.shutdownNow();
