@@ -2,7 +2,6 @@
 package dev.weir.log.compaction;
 
 import dev.weir.common.TopicIdPartition;
-import dev.weir.log.LogException;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.quarantine.QuarantineEntry.Reason;
@@ -46,16 +45,10 @@ public record UncertainAborts(
     /// Adds batches to the quarantine; see [QuarantinedLogs#addBatches].
     ///
     /// @param firstEpoch the leader epoch of the first batch
+    /// @throws dev.weir.log.LogException.DiskFullException if they do not fit, which ends the pass
     void keep(long baseOffset, int firstEpoch, Consumer<Consumer<RecordBatch>> source, long nowMs) {
         var reason =
                 firstEpoch < firstCompleteEpoch ? Reason.TRUNCATED : Reason.PRESUMED_UNCOMMITTED;
-        try {
-            quarantine.addBatches(partition, baseOffset, source, reason, nowMs);
-        } catch (LogException.DiskFullException e) {
-            // Every power loss can leave presumed records, so they must not stop compaction.
-            if (reason == Reason.TRUNCATED) {
-                throw e;
-            }
-        }
+        quarantine.addBatches(partition, baseOffset, source, reason, nowMs);
     }
 }

@@ -91,6 +91,12 @@ public interface Disk {
         return 0;
     }
 
+    /// Like [#usableBytes], for a copy of records whose original is about to be removed. Such a
+    /// copy may use a part of the space that a [ReservedSpaceDisk] keeps free.
+    default long usableBytesForQuarantine(Path directory) {
+        return usableBytes(directory);
+    }
+
     /// Runs a task whose writes may use the space that a [ReservedSpaceDisk] keeps free. No other
     /// thread may use this disk meanwhile.
     default void runWithReservedSpace(Runnable task) {

@@ -135,6 +135,11 @@ public final class FailStopDisk implements Disk {
     }
 
     @Override
+    public long usableBytesForQuarantine(Path directory) {
+        return recordFailure(() -> disk.usableBytesForQuarantine(directory));
+    }
+
+    @Override
     public Optional<Volume> volume(Path directory) {
         return recordFailure(() -> disk.volume(directory))
                 .map(volume -> new FailStopVolume(directory, volume));

@@ -83,6 +83,11 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
+    public long usableBytesForQuarantine(Path directory) {
+        return disk.usableBytesForQuarantine(directory);
+    }
+
+    @Override
     public Optional<Volume> volume(Path directory) {
         return disk.volume(directory);
     }

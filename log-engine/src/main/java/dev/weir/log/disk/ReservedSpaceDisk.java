@@ -66,6 +66,12 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
         return Math.max(0, disk.usableBytes(directory) - reservedBytes);
     }
 
+    /// Allows a quarter of the reserve, which leaves enough for the metadata.
+    @Override
+    public long usableBytesForQuarantine(Path directory) {
+        return Math.max(0, disk.usableBytes(directory) - reservedBytes + reservedBytes / 4);
+    }
+
     @Override
     public long grownBytes() {
         return grownBytes.get();

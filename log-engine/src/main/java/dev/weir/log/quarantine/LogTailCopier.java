@@ -19,6 +19,9 @@ import java.util.List;
 /// segment need space. The first cannot be linked, because the truncation shortens its file. Bytes
 /// are copied without verification, so that corruption does not prevent a truncation.
 ///
+/// The copy may use a part of the disk's reserve. A follower applies retention only after it has
+/// truncated its log, so it could otherwise never free a disk that this log has filled.
+///
 /// @param target an empty directory
 record LogTailCopier(Disk disk, Path target) {
 
@@ -61,13 +64,15 @@ record LogTailCopier(Disk disk, Path target) {
     }
 
     private void copyBytes(DiskFile source, long position, long bytes, Path path) {
-        if (disk.usableBytes(target) < bytes) {
-            // Otherwise each retry would fill the disk for the other partitions.
-            throw new LogException.DiskFullException(path, bytes, null);
-        }
+        // A file with a segment's name could not use the reserve.
+        var temporary = target.resolve("copy");
         var buffer = ByteBuffer.allocate((int) Math.min(BUFFER_BYTES, bytes));
-        try (var copy = disk.create(path)) {
+        try (var copy = disk.create(temporary)) {
             for (long done = 0; done < bytes; ) {
+                // Checked before each write, because other partitions use the same space.
+                if (disk.usableBytesForQuarantine(target) < bytes - done) {
+                    throw new LogException.DiskFullException(path, bytes, null);
+                }
                 buffer.clear().limit((int) Math.min(buffer.capacity(), bytes - done));
                 int count = source.read(position + done, buffer);
                 if (count == 0) {
@@ -78,6 +83,7 @@ record LogTailCopier(Disk disk, Path target) {
             }
             copy.flush();
         }
+        disk.rename(temporary, path);
     }
 
     private Path segmentPath(long baseOffset) {

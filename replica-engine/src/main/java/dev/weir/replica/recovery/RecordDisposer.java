@@ -3,7 +3,6 @@ package dev.weir.replica.recovery;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogDirectory;
-import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
@@ -63,29 +62,13 @@ public final class RecordDisposer {
                 log.requireRecopyIfCompacted();
             }
             if (evidence.isPresent() && epoch < reopenedEpoch) {
-                keepPresumedUncommitted(log, offset, nowMs);
+                var entry = log.quarantineFrom(offset, Reason.PRESUMED_UNCOMMITTED, nowMs);
+                logPresumption(log.partition(), describeFrom(log, offset), entry);
             } else {
                 quarantineUnless(evidence, log, offset, nowMs);
             }
         }
         return log.truncateTo(offset);
-    }
-
-    /// Every power loss can leave such records, so a lack of space must not stop the follower.
-    private static void keepPresumedUncommitted(PartitionLog log, long offset, long nowMs) {
-        var records = describeFrom(log, offset);
-        try {
-            var entry = log.quarantineFrom(offset, Reason.PRESUMED_UNCOMMITTED, nowMs);
-            logPresumption(log.partition(), records, entry);
-        } catch (LogException.DiskFullException e) {
-            LOG.atWarn()
-                    .addKeyValue("partition", log.partition())
-                    .log(
-                            "Failed to keep a copy of {}, which are presumed uncommitted: {}",
-                            records,
-                            e.getMessage());
-            logDeletion(log.partition(), records, new DeletionEvidence.LogsCompared());
-        }
     }
 
     /// Deletes the entries that have been presumed uncommitted for 7 days. No other entry expires.

@@ -12,6 +12,7 @@ import dev.weir.log.LogException;
 import dev.weir.log.LogFixture;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.disk.RealDisk;
+import dev.weir.log.disk.ReservedSpaceDisk;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.quarantine.QuarantineReader;
@@ -253,14 +254,37 @@ class RecordDisposerTest {
     }
 
     @Test
-    void recordsThatArePresumedUncommittedDoNotWaitForDiskSpace() {
+    void recordsThatArePresumedUncommittedWaitForDiskSpace() {
         long usedBytes = Long.MAX_VALUE - disk.usableBytes(DATA);
         // The truncation itself needs a few bytes, but no batch fits.
         disk.limitTo(usedBytes + 200);
 
-        assertThat(RecordDisposer.truncate(log, 3, 3, 0, 5, 1)).isEqualTo(3);
+        assertThatThrownBy(() -> RecordDisposer.truncate(log, 3, 3, 0, 5, 1))
+                .isInstanceOf(LogException.DiskFullException.class);
 
-        assertThat(directory.quarantine().list()).isEmpty();
+        assertThat(log.logEndOffset()).isEqualTo(END);
+    }
+
+    @Test
+    void truncatedRecordsMayUseAQuarterOfTheReserve() {
+        int reservedBytes = 1 << 20;
+        var full = new SimulatedDisk();
+        var guarded = new ReservedSpaceDisk(full, reservedBytes, ".log");
+        var reserved = LogFixture.formatted(guarded, DATA).open();
+        var follower = filled(reserved);
+        long usedBytes = Long.MAX_VALUE - full.usableBytes(DATA);
+
+        full.limitTo(usedBytes + reservedBytes / 4 * 3);
+        assertThatThrownBy(() -> RecordDisposer.truncate(follower, 3, 3, 0, 5, 1))
+                .isInstanceOf(LogException.DiskFullException.class);
+
+        full.limitTo(usedBytes + reservedBytes);
+        try (var segment = guarded.create(DATA.resolve("other.log"))) {
+            assertThatThrownBy(() -> segment.allocate(0, 16 << 20))
+                    .isInstanceOf(LogException.DiskFullException.class);
+        }
+        assertThat(RecordDisposer.truncate(follower, 3, 3, 0, 5, 1)).isEqualTo(3);
+        assertThat(quarantined(reserved)).isEqualTo(from(3));
     }
 
     @Test
