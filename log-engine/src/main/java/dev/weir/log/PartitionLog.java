@@ -3,6 +3,7 @@ package dev.weir.log;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.compaction.CompactionTask;
+import dev.weir.log.compaction.CopiedGap;
 import dev.weir.log.compaction.UncertainAborts;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.AbortedIndex;
@@ -609,9 +610,20 @@ public final class PartitionLog implements AutoCloseable {
     /// Returns the leader's high watermark when this log last copied a gap that compaction had
     /// left, or 0 if it has copied none. The missing records were removed in favor of records below
     /// this offset, which an unfinished copy does not have yet. The next flush makes the value
-    /// durable, and only a reset lowers it. Thread-safe.
+    /// durable. Only a reset and [#boundCopiedHighWatermark] lower it. Thread-safe.
     public long copiedHighWatermark() {
         return log.compactionFile().copiedGap().highWatermark();
+    }
+
+    /// Returns whether [#inferLostCompactionState] has found no bound for [#copiedHighWatermark].
+    public boolean isCopiedHighWatermarkUnknown() {
+        return copiedHighWatermark() == CopiedGap.UNKNOWN.highWatermark();
+    }
+
+    /// Sets [#copiedHighWatermark] to the log end offset. Call it only if the log has every record
+    /// that was committed when it was opened and that the partition still has. Performs no I/O.
+    public void boundCopiedHighWatermark() {
+        log.compactionFile().setCopiedHighWatermark(logEndOffset());
     }
 
     /// Treats every gap in the offsets that this log did not create itself as a removed tombstone.
@@ -628,12 +640,16 @@ public final class PartitionLog implements AutoCloseable {
         log.inferPurgeOffset(highWatermark);
     }
 
-    /// Raises [#purgeOffset] above the committed gaps of a compacted log that has no valid
-    /// `compaction` file. Call it after opening the log. Blocks on disk I/O.
+    /// Replaces the values that a compacted log may have lost with upper bounds. Call it after
+    /// opening the log. Blocks on disk I/O.
     ///
-    /// @param highWatermark the last one known on this node
-    public void inferLostPurgeOffset(long highWatermark) {
-        log.inferLostPurgeOffset(highWatermark);
+    /// If the log has gaps but no valid `compaction` file, [#purgeOffset] rises above them. In that
+    /// case, or if a gap may not have been flushed, [#copiedHighWatermark] becomes that of
+    /// [CopiedGap#UNKNOWN].
+    ///
+    /// @param highWatermark the last one known on this node, or 0 if none is known
+    public void inferLostCompactionState(long highWatermark) {
+        log.inferLostCompactionState(recoveryReport.recoveryPoint(), highWatermark);
     }
 
     /// Raises [#purgeOffset] above the log end offset if compaction may have removed records from

@@ -244,27 +244,47 @@ final class SegmentedLog {
     /// See [PartitionLog#inferPurgeOffset].
     void inferPurgeOffset(long highWatermark) {
         isPurgeOffsetInferred = true;
-        raisePurgeOffsetAboveGaps(highWatermark, Long.MAX_VALUE);
-    }
-
-    /// See [PartitionLog#inferLostPurgeOffset].
-    void inferLostPurgeOffset(long highWatermark) {
-        if (!compactionFile.isStored()) {
-            // An uncommitted gap is the work of an offset-preserving writer.
-            raisePurgeOffsetAboveGaps(highWatermark, highWatermark);
+        if (config.compaction().isEnabled()) {
+            raisePurgeOffsetAboveGaps(highWatermark);
+            storeInferredOffsets();
         }
     }
 
-    private void raisePurgeOffsetAboveGaps(long highWatermark, long maxOffset) {
+    /// See [PartitionLog#inferLostCompactionState].
+    void inferLostCompactionState(long recoveryPoint, long highWatermark) {
         if (!config.compaction().isEnabled()) {
             return;
         }
-        long knownEnd = Math.max(start.offset(), compactionFile.state().cleanedEndOffset());
-        long end =
-                Math.min(maxOffset, OffsetGaps.endOfGaps(segments.all(), knownEnd, highWatermark));
+        if (compactionFile.isStored()) {
+            if (hasGapsAbove(Math.max(recoveryPoint, cleanedEndOffset()))) {
+                compactionFile.onGapCopied(CopiedGap.UNKNOWN);
+            }
+        } else if (raisePurgeOffsetAboveGaps(highWatermark > 0 ? highWatermark : endOffset)) {
+            compactionFile.onGapCopied(CopiedGap.UNKNOWN);
+        }
+        storeInferredOffsets();
+    }
+
+    /// Returns the end of the range whose gaps the log's own compaction explains.
+    private long cleanedEndOffset() {
+        return Math.max(start.offset(), compactionFile.state().cleanedEndOffset());
+    }
+
+    private boolean hasGapsAbove(long offset) {
+        return OffsetGaps.endOfGaps(segments.all(), offset, endOffset, Long.MAX_VALUE) > offset;
+    }
+
+    /// Returns `false` if the log has no gap above [#cleanedEndOffset].
+    private boolean raisePurgeOffsetAboveGaps(long highWatermark) {
+        long knownEnd = cleanedEndOffset();
+        long end = OffsetGaps.endOfGaps(segments.all(), knownEnd, highWatermark);
         if (end > knownEnd) {
             compactionFile.raisePurgeOffset(end);
         }
+        return end > knownEnd;
+    }
+
+    private void storeInferredOffsets() {
         try {
             compactionFile.storeOffsets();
             if (!compactionFile.isStored() && OffsetGaps.isSlowToSearch(segments.all())) {
@@ -277,10 +297,10 @@ final class SegmentedLog {
 
     /// See [PartitionLog#requireRecopyIfCompacted].
     void requireRecopyIfCompacted() {
-        if (config.compaction().isEnabled()
-                && OffsetGaps.endOfGaps(segments.all(), start.offset(), endOffset, Long.MAX_VALUE)
-                        > start.offset()) {
+        if (config.compaction().isEnabled() && hasGapsAbove(start.offset())) {
             compactionFile.raisePurgeOffset(Math.max(compactionFile.purgeOffset(), endOffset) + 1);
+            // The leader may happen to have the same purge offset.
+            compactionFile.onGapCopied(new CopiedGap(endOffset, 0));
             compactionFile.storeOffsets();
         }
     }
@@ -310,6 +330,9 @@ final class SegmentedLog {
             var batch = RecordBatch.at(buffer, buffer.position());
             requireSize(batch, buffer.remaining());
             RecordBatch.stamp(buffer, buffer.position(), nextOffset, leaderEpoch);
+            if (config.compaction().isEnabled() && OffsetGaps.hasGaps(batch)) {
+                compactionFile.onGapAppended();
+            }
             nextOffset = Math.addExact(nextOffset, batch.lastOffsetDelta() + 1L);
             bytes = Math.addExact(bytes, batch.sizeBytes());
         }
@@ -354,9 +377,12 @@ final class SegmentedLog {
         if (isPurgeOffsetInferred) {
             compactionFile.raisePurgeOffset(endOfGaps);
         }
-        // An uncommitted gap is the work of an offset-preserving writer.
-        if (config.compaction().isEnabled() && endOfGaps > 0 && endOfGaps <= committedEndOffset) {
-            compactionFile.onGapCopied(new CopiedGap(committedEndOffset, reconciledEpoch));
+        if (config.compaction().isEnabled() && endOfGaps > 0) {
+            compactionFile.onGapAppended();
+            // An uncommitted gap is the work of an offset-preserving writer.
+            if (endOfGaps <= committedEndOffset) {
+                compactionFile.onGapCopied(new CopiedGap(committedEndOffset, reconciledEpoch));
+            }
         }
         // The recorded end confirms the gap. A log that is still behind the high watermark is not
         // in sync, so it may lose the batch.

@@ -4,6 +4,7 @@ package dev.weir.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.checkpoint.CheckpointFile;
+import dev.weir.log.compaction.CopiedGap;
 import dev.weir.log.compaction.OffsetGaps;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.ProducerStates;
@@ -17,6 +18,7 @@ import dev.weir.record.RecordBatchFilter;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteBuffer;
@@ -82,6 +84,7 @@ class PurgeOffsetTest {
         keyed.log.requireRecopyIfCompacted();
 
         assertThat(afterPowerLoss().purgeOffset()).isGreaterThan(endOffset);
+        assertThat(afterPowerLoss().copiedHighWatermark()).isEqualTo(endOffset);
     }
 
     @Test
@@ -192,8 +195,8 @@ class PurgeOffsetTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void purgeOffsetOfALostCheckpointIsInferred(boolean isDeleted) {
+    @CsvSource({"false, true", "true, true", "true, false"})
+    void purgeOffsetOfALostCheckpointIsInferred(boolean isDeleted, boolean hasHighWatermark) {
         keyed.put("gone", "secret");
         keyed.put("gone", null);
         fill();
@@ -202,7 +205,7 @@ class PurgeOffsetTest {
         keyed.compact(20_000);
         long end = keyed.log.logEndOffset();
         var intact = afterPowerLoss();
-        intact.inferLostPurgeOffset(end);
+        intact.inferLostCompactionState(end);
         assertThat(intact.purgeOffset()).as("with the checkpoint").isEqualTo(2);
         var file = fixture.partitionPath().resolve("compaction");
         if (isDeleted) {
@@ -214,21 +217,48 @@ class PurgeOffsetTest {
         var recovered = afterPowerLoss();
         assertThat(recovered.purgeOffset()).isZero();
 
-        recovered.inferLostPurgeOffset(end);
+        recovered.inferLostCompactionState(hasHighWatermark ? end : 0);
+        assertThat(recovered.copiedHighWatermark()).isEqualTo(CopiedGap.UNKNOWN.highWatermark());
 
         assertThat(recovered.purgeOffset()).isBetween(2L, end);
     }
 
-    @Test
-    void logWithoutACheckpointCountsOnlyCommittedGaps() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void gapOfAnOffsetPreservingWriterIsNotTakenForARemovedTombstone(boolean isLeader) {
         replicate(0, 1);
-        keyed.log.inferLostPurgeOffset(2);
-        replicate(9, 10);
-        assertThat(keyed.log.purgeOffset()).isZero();
+        var batch = LogFixture.copy(LogFixture.batch("value", 3));
+        RecordBatch.stamp(batch, 0, 2, 1);
+        var withGap = RecordBatchFilter.filter(RecordBatch.at(batch, 0), (at, _, _) -> at != 3);
+        if (isLeader) {
+            keyed.log.append(withGap, 1, 0);
+        } else {
+            keyed.log.appendReplicated(withGap, 0);
+        }
+        keyed.flush();
 
-        keyed.log.inferLostPurgeOffset(5);
+        var recovered = afterPowerLoss();
+        recovered.inferLostCompactionState(2);
 
-        assertThat(afterPowerLoss().purgeOffset()).isEqualTo(5);
+        assertThat(recovered.logEndOffset()).isEqualTo(5);
+        assertThat(recovered.purgeOffset()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, 20", "15, " + (Long.MAX_VALUE - 1)})
+    void copiedHighWatermarkIsUnknownIfACrashLeavesAnUnflushedGap(long nextOffset, long expected) {
+        keyed.log.appendReplicated(RecoveryFixture.batch(0, 1), 20, 0);
+        keyed.log.appendReplicated(RecoveryFixture.batch(9, 1), 20, 0);
+        keyed.flush();
+        keyed.log.directory().checkpoint();
+        keyed.log.appendReplicated(RecoveryFixture.batch(nextOffset, 1), 30, 0);
+        keyed.log.appendReplicated(RecoveryFixture.batch(nextOffset + 1, 1), 30, 0);
+
+        var recovered =
+                new CompactedLogFixture(fixture.on(disk.crashed(CrashPolicy.all())).open()).log;
+        recovered.inferLostCompactionState(10);
+
+        assertThat(recovered.copiedHighWatermark()).isEqualTo(expected);
     }
 
     @Test

@@ -21,4 +21,11 @@ public final class RecoveredLeaderEpochs {
     public static int firstSinceRecovery(int leaderEpoch) {
         return Math.max(0, leaderEpoch - SKIPPED / 2);
     }
+
+    /// Returns an epoch that shows that a log has matched a leader since the last recovery, or 0
+    /// for a low `leaderEpoch`. It stays above [#firstSinceRecovery] during later leader changes,
+    /// and is below all epochs that another recovery from the same metadata would assign.
+    public static int reconciledSinceRecovery(int leaderEpoch) {
+        return Math.max(0, leaderEpoch - SKIPPED / 4);
+    }
 }

@@ -28,9 +28,9 @@ import java.util.concurrent.locks.ReentrantLock;
 /// A truncation of the log ends a pending swap: it is rolled back if step 3 has not begun, and
 /// completed if step 3 is done.
 ///
-/// Thread-safe. [#purgeOffset], [#raisePurgeOffset], [#copiedGap], [#onGapCopied],
-/// [#hasUnstoredOffsets], [#requestFile], [#isPlanned], [#markSwapStarted] and [#markSwapApplied]
-/// are called by the log's writer and never block.
+/// Thread-safe. [#purgeOffset], [#raisePurgeOffset], [#copiedGap], [#onGapAppended],
+/// [#onGapCopied], [#setCopiedHighWatermark], [#hasUnstoredOffsets], [#requestFile], [#isPlanned],
+/// [#markSwapStarted] and [#markSwapApplied] are called by the log's writer and never block.
 public final class CompactionCheckpoint {
 
     private static final String NAME = "compaction";
@@ -42,6 +42,7 @@ public final class CompactionCheckpoint {
     private volatile CompactionState state;
     private volatile boolean isStored;
     private volatile boolean isFileRequested;
+    private volatile boolean hasAppendedGap;
 
     /// A lower bound for the purge offset, which [#state] may not have yet. Only the log's writer
     /// assigns it.
@@ -151,14 +152,27 @@ public final class CompactionCheckpoint {
         return copiedGap;
     }
 
+    /// Makes [#storeOffsets] write the file if it is missing, because a log that is opened with a
+    /// gap and without the file counts as having lost the file.
+    public void onGapAppended() {
+        hasAppendedGap = true;
+    }
+
     /// Records that the log has copied a gap. Not durable until [#storeOffsets].
     public void onGapCopied(CopiedGap gap) {
         copiedGap = copiedGap.max(gap);
     }
 
+    /// Replaces the high watermark of the last copied gap. Not durable until [#storeOffsets].
+    public void setCopiedHighWatermark(long offset) {
+        copiedGap = new CopiedGap(offset, copiedGap.reconciledEpoch());
+    }
+
     /// Returns whether [#storeOffsets] has anything to write.
     public boolean hasUnstoredOffsets() {
-        return raisedPurgeOffset > state.purgeOffset() || !copiedGap.equals(state.copiedGap());
+        return raisedPurgeOffset > state.purgeOffset()
+                || !copiedGap.equals(state.copiedGap())
+                || (hasAppendedGap && !isStored);
     }
 
     /// Makes the purge offset and the last copied gap durable. Blocks only if one has changed.

@@ -12,6 +12,10 @@ public record CopiedGap(long highWatermark, int reconciledEpoch) {
     /// The value of a log that has copied no gap.
     public static final CopiedGap NONE = new CopiedGap(0, 0);
 
+    /// The value of a log that may have copied a gap without storing its state. It is above every
+    /// offset, and leaves room for the 1 that the replication protocol adds.
+    public static final CopiedGap UNKNOWN = new CopiedGap(Long.MAX_VALUE - 1, 0);
+
     CopiedGap max(CopiedGap other) {
         return new CopiedGap(
                 Math.max(highWatermark, other.highWatermark),

@@ -27,11 +27,16 @@ public final class OffsetGaps {
         return segments.stream().mapToLong(LogSegment::sizeBytes).sum() > CHEAP_SCAN_BYTES;
     }
 
+    /// Returns whether a batch has fewer records than offsets.
+    public static boolean hasGaps(RecordBatch batch) {
+        return batch.recordCount() <= batch.lastOffsetDelta();
+    }
+
     /// Returns an offset above all gaps in a batch and directly before it, or 0 if there are none.
     ///
     /// @param previousEndOffset the end offset of the previous batch
     public static long endOfGaps(long previousEndOffset, RecordBatch batch) {
-        if (batch.recordCount() <= batch.lastOffsetDelta()) {
+        if (hasGaps(batch)) {
             return batch.nextOffset();
         }
         return batch.baseOffset() > previousEndOffset ? batch.baseOffset() : 0;
@@ -57,17 +62,22 @@ public final class OffsetGaps {
                 return Math.max(end, Math.min(segment.endOffset(), highWatermark));
             }
             long fromPosition = segment.sizeBytes() - remainingBytes;
-            end = Math.max(end, endOfGaps(segment, fromPosition, highWatermark));
+            end = Math.max(end, endOfGaps(segment, fromOffset, fromPosition, highWatermark));
             remainingBytes -= segment.sizeBytes();
         }
         return end;
     }
 
-    private static long endOfGaps(LogSegment segment, long fromPosition, long highWatermark) {
+    private static long endOfGaps(
+            LogSegment segment, long fromOffset, long fromPosition, long highWatermark) {
         var index = segment.index().view();
         var start = index.get(0);
-        for (int i = 1; i < index.count() && index.get(i).position() <= fromPosition; i++) {
-            start = index.get(i);
+        for (int i = 1; i < index.count(); i++) {
+            var entry = index.get(i);
+            if (entry.position() > fromPosition && entry.offset() > fromOffset) {
+                break;
+            }
+            start = entry;
         }
         long end = start.position() > 0 ? Math.min(start.offset(), highWatermark) : 0;
         long nextOffset = start.position() > 0 ? start.offset() : segment.baseOffset();

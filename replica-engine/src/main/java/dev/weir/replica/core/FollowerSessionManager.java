@@ -62,6 +62,13 @@ final class FollowerSessionManager {
         return Optional.ofNullable(followers.get(nodeId));
     }
 
+    /// Returns whether the log of every follower in the ISR or ELR was accepted as a prefix.
+    boolean isMatchedByAllElectable() {
+        return followers.values().stream()
+                .filter(follower -> context.committed().isElectable(follower.nodeId()))
+                .allMatch(FollowerSession::isAccepted);
+    }
+
     /// Returns the known end offsets of a replica, which may be the leader.
     ReplicaOffsets endsOf(int member) {
         if (member == context.nodeId()) {

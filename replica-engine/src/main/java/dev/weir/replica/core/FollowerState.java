@@ -114,6 +114,11 @@ final class FollowerState implements EpochState {
         return accepted;
     }
 
+    /// Returns whether the log reaches the high watermark that the leader has last reported.
+    boolean isCaughtUp() {
+        return accepted && context.countedEnd() >= leaderHighWatermark;
+    }
+
     boolean isCurrent(ReplicationSessionId id) {
         return id.equals(session);
     }
@@ -138,10 +143,6 @@ final class FollowerState implements EpochState {
         nextActionMs = context.nowMs() + openTimeoutMs;
         var end = context.ends().appended();
         var isEmpty = end == context.log().logStartOffset();
-        boolean isReconciled =
-                isEmpty
-                        || context.committed().isElectable(context.nodeId())
-                        || context.log().reconciledEpoch() >= context.committed().uncleanEpoch();
         var open =
                 new ReplicaMessage.OpenSession(
                         opened,
@@ -153,7 +154,7 @@ final class FollowerState implements EpochState {
                         context.highWatermark().offset(),
                         context.isDiskFull(),
                         context.log().purgeOffset(),
-                        isReconciled
+                        isEmpty || isReconciled()
                                 ? ReplicaMessage.OpenSession.RECONCILED
                                 : context.log().copiedHighWatermark(),
                         LogFingerprint.NONE);
@@ -161,6 +162,18 @@ final class FollowerState implements EpochState {
                 needsFingerprint && !isEmpty
                         ? new ReplicaEffect.ReadFingerprint(leaderId, open)
                         : new ReplicaEffect.Send(leaderId, lane, open));
+    }
+
+    /// Returns whether the log has matched a leader since the last unclean election and the last
+    /// quorum recovery. Membership in the ISR or ELR proves only the former, because a recovery can
+    /// restore an outdated ISR.
+    private boolean isReconciled() {
+        int epoch = context.log().reconciledEpoch();
+        if (needsFingerprint && epoch < RecoveredLeaderEpochs.firstSinceRecovery(leaderEpoch)) {
+            return false;
+        }
+        return context.committed().isElectable(context.nodeId())
+                || epoch >= context.committed().uncleanEpoch();
     }
 
     /// Ends the session and schedules a new one after a backoff.
@@ -353,6 +366,12 @@ final class FollowerState implements EpochState {
         nextActionMs = context.nowMs();
     }
 
+    /// Asks the leader again after a backoff, because the requested truncation was not possible.
+    void onTruncationRejected() {
+        truncating = false;
+        fail();
+    }
+
     // ---- pushes
 
     private void onPush(ReplicaMessage.Push push) {
@@ -413,8 +432,7 @@ final class FollowerState implements EpochState {
 
     private void onLogEndChanged() {
         acknowledge();
-        var caughtUp = accepted && context.countedEnd() >= leaderHighWatermark;
-        if (caughtUp && lane == ReplicationLane.CATCHING_UP) {
+        if (isCaughtUp() && lane == ReplicationLane.CATCHING_UP) {
             open(ReplicationLane.IN_SYNC);
         }
     }

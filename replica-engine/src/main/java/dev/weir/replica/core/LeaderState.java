@@ -300,4 +300,9 @@ final class LeaderState implements EpochState {
     private List<IsrMember> members(List<Integer> nodes) {
         return nodes.stream().map(sessions::member).toList();
     }
+
+    /// See [FollowerSessionManager#isMatchedByAllElectable].
+    boolean isMatchedByAllElectable() {
+        return sessions.isMatchedByAllElectable();
+    }
 }

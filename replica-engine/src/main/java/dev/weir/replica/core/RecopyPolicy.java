@@ -35,7 +35,8 @@ final class RecopyPolicy {
     }
 
     /// An unfinished copy of a compacted log lacks records that later ones supersede. If an unclean
-    /// election loses the later ones, only one of the two logs may have the earlier ones.
+    /// election or a quorum recovery loses the later ones, only one of the two logs may have the
+    /// earlier ones.
     ///
     /// Reaching the copied high watermark is not enough, because the copy's source may itself have
     /// been an unfinished copy that ended there.

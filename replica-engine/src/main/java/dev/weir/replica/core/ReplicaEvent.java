@@ -167,6 +167,12 @@ public sealed interface ReplicaEvent {
     /// @param logEnd the new log end offset, exclusive; at most the requested offset
     record Truncated(long logEnd) implements ReplicaEvent {}
 
+    /// A [ReplicaEffect.TruncateTo] or [ReplicaEffect.ResetTo] has left the log unchanged, for lack
+    /// of the space or other resources to quarantine its records.
+    ///
+    /// @param outcome the error that a write would get
+    record TruncationRejected(ProduceOutcome outcome) implements ReplicaEvent {}
+
     /// A [ReplicaEffect.ResetTo] has completed and is durable.
     ///
     /// @param logStart the new start and end offset of the empty log

@@ -37,7 +37,7 @@ public sealed interface ReplicaMessage {
     /// @param isDiskFull whether the follower's last append was rejected for lack of disk space
     /// @param purgeOffset the purge offset of the follower's log, or [#UNKNOWN_PURGE_OFFSET]
     /// @param copiedHighWatermark that of the follower's log if it has records and has missed an
-    ///   unclean election, and otherwise [#RECONCILED]
+    ///   unclean election or a quorum recovery, and otherwise [#RECONCILED]
     /// @param fingerprint that of the follower's log, or [LogFingerprint#NONE] if the leader epochs
     ///   alone decide whether the logs match
     record OpenSession(

@@ -111,6 +111,7 @@ public final class ReplicaStateMachine {
             case ReplicaEvent.Drain _ -> onDrain();
             case ReplicaEvent.Close _ -> onClose();
             case ReplicaEvent.Truncated(long logEnd) -> onTruncated(logEnd);
+            case ReplicaEvent.TruncationRejected(var outcome) -> onTruncationRejected(outcome);
             case ReplicaEvent.ResetDone(long logStart) -> onResetDone(logStart);
             case ReplicaEvent.ReplicationEvent replication -> onReplication(replication);
         }
@@ -148,6 +149,27 @@ public final class ReplicaStateMachine {
         return Math.max(
                 committed.uncleanEpoch(),
                 RecoveredLeaderEpochs.firstSinceRecovery(committed.leaderEpoch()));
+    }
+
+    /// Returns the epoch for [dev.weir.log.PartitionLog#markReconciled] while this replica matches
+    /// its leader. A quorum recovery can elect an outdated replica, so a leader counts as
+    /// reconciled since then only once the other electable replicas have matched it.
+    public int matchedEpoch() {
+        int sinceRecovery = RecoveredLeaderEpochs.reconciledSinceRecovery(committed.leaderEpoch());
+        if (sinceRecovery <= committed.uncleanEpoch()
+                || (epochState instanceof LeaderState leader
+                        && !leader.isMatchedByAllElectable())) {
+            return committed.uncleanEpoch();
+        }
+        return sinceRecovery;
+    }
+
+    /// Returns whether the log has a batch of the current leader epoch, and reaches the high
+    /// watermark that the leader has last reported.
+    public boolean isCaughtUpInCurrentEpoch() {
+        return context.log().latestEpoch() == committed.leaderEpoch()
+                && (epochState instanceof LeaderState
+                        || (epochState instanceof FollowerState follower && follower.isCaughtUp()));
     }
 
     /// Returns whether the applied metadata has this replica in the ISR or the ELR.
@@ -388,7 +410,22 @@ public final class ReplicaStateMachine {
     private void onLogTruncated() {
         // The data that did not fit is gone, and the truncation itself was able to write.
         flushRejection = null;
+        context.setDiskFull(false);
         epochState.onTruncated();
+        resumeAfterTruncation();
+    }
+
+    private void onTruncationRejected(ProduceOutcome rejection) {
+        context.setDiskFull(rejection instanceof ProduceOutcome.LogDirFull);
+        context.setRecopying(false);
+        // The replica may have been closed meanwhile.
+        if (epochState instanceof FollowerState follower) {
+            follower.onTruncationRejected();
+        }
+        resumeAfterTruncation();
+    }
+
+    private void resumeAfterTruncation() {
         updateLastStableOffset();
         var image = deferredImage;
         deferredImage = null;

@@ -264,9 +264,12 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         writeAppends();
         view = replica.view();
         if (replica.matchesLeader()) {
-            log.markReconciled(replica.uncleanEpoch());
+            log.markReconciled(replica.matchedEpoch());
         }
         if (!closed && !truncation.isInProgress()) {
+            if (log.isCopiedHighWatermarkUnknown() && replica.isCaughtUpInCurrentEpoch()) {
+                log.boundCopiedHighWatermark();
+            }
             replacedLogs.check(replica, view);
         }
         releaseWrittenBatches();
@@ -396,8 +399,12 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 }
                 case ReplicaEffect.ResetTo(var reset) -> {
                     justAppended = null;
-                    truncation.reset(
-                            reset, replica.uncleanEpoch(), replica.isElectable(), wallMs());
+                    // After a quorum recovery, the leader may be the log that lacks records.
+                    int uncleanEpoch =
+                            reset.isRecopy()
+                                    ? replica.firstCompleteEpoch()
+                                    : replica.uncleanEpoch();
+                    truncation.reset(reset, uncleanEpoch, replica.isElectable(), wallMs());
                 }
                 case ReplicaEffect.ReportCommittedTruncation report ->
                         reportCommittedTruncation(report);
@@ -537,7 +544,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
 
     private void writeReplicated(PushedBatches batches) {
         // The session that accepted these batches may end before the turn does.
-        log.markReconciled(replica.uncleanEpoch());
+        log.markReconciled(replica.matchedEpoch());
         ReplicaEvent outcome;
         try {
             outcome =
@@ -627,8 +634,12 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         if (!(failure instanceof LogException reason)) {
             throw failure;
         }
-        step(toFailedEvent(reason));
         configure();
+        step(
+                TruncationTask.isShortage(reason)
+                        ? new ReplicaEvent.TruncationRejected(
+                                appendRejections.onRejected(reason, context.clocks().monotonicMs()))
+                        : toFailedEvent(reason));
         completeFlush();
         resumeCleanup();
     }

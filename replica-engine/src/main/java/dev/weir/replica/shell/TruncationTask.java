@@ -92,8 +92,8 @@ final class TruncationTask {
                                 + " {}{}",
                         reset.logStart(),
                         reset.isRecopy()
-                                ? ", because it may have missed tombstones that compaction has"
-                                        + " removed"
+                                ? ", because compaction may have left the two logs with different"
+                                      + " records"
                                 : "");
         begin(
                 () -> {
@@ -150,12 +150,18 @@ final class TruncationTask {
         operation = null;
     }
 
-    /// Records that the operation failed.
+    /// Returns whether a failure is a temporary lack of disk space or other resources.
+    static boolean isShortage(RuntimeException failure) {
+        return failure instanceof LogException.DiskFullException
+                || failure instanceof LogException.ResourcesExhaustedException;
+    }
+
+    /// Records that the operation failed. After a shortage, it is retried only if it has begun to
+    /// change the log. An unchanged log must stay usable, because its replica may be elected.
     ///
     /// @return `true` if it is abandoned; `false` if it will be retried
     boolean onFailed(RuntimeException failure, long nowMs) {
-        if (failure instanceof LogException.DiskFullException
-                || failure instanceof LogException.ResourcesExhaustedException) {
+        if (isShortage(failure) && log.isTruncationIncomplete()) {
             LOG.atWarn()
                     .addKeyValue("partition", log.partition())
                     .log("Failed to truncate the log; retrying: {}", failure.getMessage());

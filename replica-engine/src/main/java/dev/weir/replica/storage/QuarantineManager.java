@@ -119,7 +119,7 @@ final class QuarantineManager {
         }
         try {
             if (next.hasPurgeOffsets()) {
-                log.inferLostPurgeOffset(highWatermark);
+                log.inferLostCompactionState(highWatermark);
             } else {
                 log.inferPurgeOffset(highWatermark);
             }

@@ -3,6 +3,7 @@ package dev.weir.replica.shell;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.RecoveredLeaderEpochs;
 import dev.weir.log.LogConfig;
 import dev.weir.log.RetentionPolicy;
 import dev.weir.log.compaction.CompactionConfig;
@@ -292,8 +293,45 @@ class RemovedTombstoneTest {
     }
 
     @Test
-    void olderLogIsQuarantinedIfAnUncleanElectionChoosesAnUnfinishedCopy() {
+    void unfinishedCopyStartsAgainIfAQuorumRecoveryListsItAsInSync() {
+        loseTombstoneDuringCopy(volumeBeforeTombstone);
+        cluster.uncleanEpoch = 0;
+        cluster.leaderEpoch += RecoveredLeaderEpochs.SKIPPED;
+
+        cluster.elect(2, 2, 3);
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.isr).contains(3);
+        assertThat(cluster.node(3).records())
+                .contains("secret")
+                .isEqualTo(cluster.leader().records());
+    }
+
+    @Test
+    void copyThatBeganAfterAQuorumRecoveryContinuesWithTheNextLeader() {
+        fill(100);
+        compact(1);
+        cluster.leaderEpoch += RecoveredLeaderEpochs.SKIPPED;
+        startCopy();
+        cluster.delivered.clear();
+
+        cluster.start(3, cluster.node(3).disk.crashed(CrashPolicy.none()));
+        cluster.elect(2, 1, 2);
+        cluster.heal();
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.isr).contains(3);
+        assertThat(cluster.delivered).noneMatch(ReplicaMessage.Reset.class::isInstance);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void olderLogIsQuarantinedIfAnUncleanElectionChoosesAnUnfinishedCopy(boolean isRecovery) {
         loseTombstoneDuringCopy(oldVolumeOfNode2);
+        if (isRecovery) {
+            cluster.uncleanEpoch = 0;
+            cluster.leaderEpoch += RecoveredLeaderEpochs.SKIPPED;
+        }
 
         cluster.elect(3, 3);
         cluster.advanceTime(3_000);
@@ -372,5 +410,70 @@ class RemovedTombstoneTest {
 
         assertThat(cluster.isr).contains(3);
         assertThat(cluster.delivered).noneMatch(ReplicaMessage.Reset.class::isInstance);
+    }
+
+    @Test
+    void leaderIsReconciledAfterAQuorumRecoveryOnceItsFollowersHaveMatched() {
+        cluster.leaderEpoch += RecoveredLeaderEpochs.SKIPPED;
+        int firstEpoch = RecoveredLeaderEpochs.firstSinceRecovery(cluster.leaderEpoch);
+        cluster.partition(1, 3, true);
+        cluster.elect(1, 1, 2, 3);
+        cluster.settle();
+        assertThat(cluster.leader().log.reconciledEpoch()).isLessThan(firstEpoch);
+
+        cluster.heal();
+        cluster.advanceTime(3_000);
+
+        assertThat(cluster.leader().log.reconciledEpoch()).isGreaterThan(firstEpoch);
+    }
+
+    @Test
+    void lostCopiedHighWatermarkIsBoundedOnceTheCopyHasCaughtUp() {
+        fill(100);
+        compact(1);
+        startCopy();
+        var log = cluster.node(3).log;
+        log.inferLostCompactionState(0);
+        put("new", "value");
+        assertThat(log.isCopiedHighWatermarkUnknown()).isTrue();
+
+        cluster.heal();
+        cluster.advanceTime(3_000);
+
+        assertThat(log.copiedHighWatermark()).isEqualTo(cluster.leader().log.logEndOffset());
+    }
+
+    @Test
+    void logThatDoesNotFitInQuarantineStaysUsable() {
+        removeTombstone(1);
+        cluster.start(3, oldVolume);
+        cluster.node(3).disk.limitTo(0);
+        cluster.elect(1, 1, 2);
+        cluster.advanceTime(3_000);
+        assertThat(cluster.node(3).partition.status().isDiskFull()).isTrue();
+
+        cluster.partition(1, 3, true);
+        cluster.partition(2, 3, true);
+        cluster.elect(3, 3);
+        cluster.settle();
+        assertThat(cluster.node(3).partition.status().leading()).isTrue();
+
+        cluster.node(3).disk.limitTo(Long.MAX_VALUE);
+        cluster.advanceTime(3_000);
+        assertThat(cluster.node(3).records()).containsExactly("secret");
+    }
+
+    @Test
+    void resetThatLackedSpaceIsRepeatedOnceThereIsSome() {
+        removeTombstone(1);
+        cluster.start(3, oldVolume);
+        cluster.node(3).disk.limitTo(0);
+        cluster.elect(1, 1, 2);
+        cluster.advanceTime(3_000);
+        assertThat(cluster.node(3).records()).containsExactly("secret");
+
+        cluster.node(3).disk.limitTo(Long.MAX_VALUE);
+
+        assertCopyCompletesWithoutTheKey();
     }
 }
