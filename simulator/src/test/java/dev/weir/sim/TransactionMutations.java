@@ -60,16 +60,15 @@ final class TransactionMutations {
                     inTransaction(
                                     "the producer id stays when its epochs have run out",
                                     "X5 X4 X8 H",
-                                    "TransactionalIdCoordinator",
-                                    "new ProducerIdentity(context.newProducerId(resourceOwner()),"
-                                            + " (short) 1)",
+                                    "TransactionDecisions",
+                                    "new ProducerIdentity(context.newProducerId(owner), (short) 1)",
                                     "identity")
                             .withLikelySeed(2),
                     // KAFKA-20357.
                     inTransaction(
                                     "the record of a decision omits the requested end",
                                     "X4 X2 H",
-                                    "TransactionalIdCoordinator",
+                                    "TransactionDecisions",
                                     "Optional.of(lastEnd)",
                                     "Optional.<LastEnd>empty()")
                             .withLikelySeed(2),
@@ -79,7 +78,7 @@ final class TransactionMutations {
                                     "an epoch that its client has not learned fences that client",
                                     "H",
                                     "TransactionalIdCoordinator",
-                                    "isBehind && !state.isEarlierIdentityOfInstance(previous)",
+                                    "isBehind && !state().isEarlierIdentityOfInstance(previous)",
                                     "isBehind && true")
                             .withLikelySeed(3),
                     // For kop 1412. There is no pending state apart from the append in flight.
@@ -206,9 +205,9 @@ final class TransactionMutations {
                     inTransaction(
                                     "a legacy transaction without batches never times out",
                                     "H",
-                                    "TransactionalIdCoordinator",
-                                    "nowMs() + state.instance().timeoutMs()",
-                                    "NEVER")
+                                    "LegacyProtocol",
+                                    "decisions.restartTimeout();",
+                                    "decisions.state();")
                             .withLikelySeed(50),
                     inTransaction(
                                     "a release names the leader epoch instead of the registration",
@@ -223,7 +222,7 @@ final class TransactionMutations {
                                     "an initialization does not wait for earlier outcomes",
                                     "S",
                                     "TransactionalIdCoordinator",
-                                    "boolean isReady = !participants.awaitsLeaders(state)",
+                                    "boolean isReady = !participants.awaitsLeaders(state())",
                                     "boolean isReady = true")
                             .withLikelySeed(4),
                     inReplica(
@@ -266,7 +265,7 @@ final class TransactionMutations {
                     inTransaction(
                                     "a delayed EndTxn of a legacy client ends its next transaction",
                                     "X1 X2 X4",
-                                    "TransactionalIdCoordinator",
+                                    "LegacyProtocol",
                                     "end.connection() != connection",
                                     "false")
                             .withLikelySeed(54),
@@ -274,16 +273,16 @@ final class TransactionMutations {
                                     "a legacy transaction begins before the last outcome is"
                                             + " acknowledged",
                                     "X8 X1 X2",
-                                    "TransactionalIdCoordinator",
-                                    "} else if (state.outcomes().isEmpty()) { addParticipants",
+                                    "LegacyProtocol",
+                                    "} else if (state().outcomes().isEmpty()) { addParticipants",
                                     "} else if (true) { addParticipants")
                             .withLikelySeed(3),
                     inTransaction(
                                     "a new producer id starts at epoch 0",
                                     "K",
-                                    "TransactionalIdCoordinator",
-                                    "context.newProducerId(resourceOwner()), (short) 1",
-                                    "context.newProducerId(resourceOwner()), (short) 0")
+                                    "TransactionDecisions",
+                                    "context.newProducerId(owner), (short) 1",
+                                    "context.newProducerId(owner), (short) 0")
                             .withLikelySeed(2),
                     inReplica(
                                     "a grant admits the writes of any transactional id",
@@ -303,8 +302,8 @@ final class TransactionMutations {
                                     "an instance that was fenced can initialize again",
                                     "X5 H",
                                     "TransactionalIdCoordinator",
-                                    "previous != null && isBehind && !state.isEarlier",
-                                    "previous != null && false && !state.isEarlier")
+                                    "previous != null && isBehind && !state().isEarlier",
+                                    "previous != null && false && !state().isEarlier")
                             .withLikelySeed(2));
 
     private TransactionMutations() {}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.transaction.core;
+
+import dev.weir.broker.transaction.core.TransactionState.Phase;
+import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.TransactionRejection;
+
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// The protocol in which each transaction has its own epoch, and begins with its first write
+/// (KIP-890 part 2). Every decision assigns the next identity.
+///
+/// Not thread-safe: used only on the coordinator thread.
+record EpochPerTransactionProtocol(TransactionDecisions decisions, ShardContext context)
+        implements TransactionProtocol {
+
+    /// Bounds the record of an id with an unreachable participant. Commits are refused at this
+    /// size.
+    private static final int MAX_OUTCOME_RUNS = 1_000;
+
+    @Override
+    public boolean tryAdd(TransactionEvent.AddParticipants add) {
+        // Participants register themselves in this protocol.
+        context.respondProven(add.callId(), new TransactionResult.Done());
+        return true;
+    }
+
+    @Override
+    public void end(TransactionEvent.End end) {
+        var state = decisions.state();
+        if (end.isCommit() && state.outcomes().size() >= MAX_OUTCOME_RUNS) {
+            context.respond(
+                    end.callId(),
+                    new TransactionResult.Overloaded("outcomes for a partition without a leader"));
+        } else {
+            decisions.endAsRequested(end, decisions.nextIdentity(), state.phase());
+        }
+    }
+
+    @Override
+    public void abort(DecisionCause cause) {
+        decisions.saveDecision(decisions.decide(false, decisions.nextIdentity(), cause));
+    }
+
+    @Override
+    public Optional<TransactionRejection> rejectionOf(TransactionMessage.Query query) {
+        return Optional.empty();
+    }
+
+    @Override
+    public OptionalLong beginGrant() {
+        if (decisions.state().phase() == Phase.UNUSED) {
+            decisions.save(decisions.state().withPhase(Phase.EPOCH_PER_TRANSACTION));
+        }
+        // No participant keeps the timeout if the write is refused or its topic is deleted.
+        decisions.restartTimeout();
+        return OptionalLong.empty();
+    }
+}

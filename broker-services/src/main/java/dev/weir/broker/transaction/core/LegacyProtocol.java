@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.transaction.core;
+
+import dev.weir.broker.transaction.core.TransactionState.LastEnd;
+import dev.weir.broker.transaction.core.TransactionState.Phase;
+import dev.weir.replica.core.ParticipantRegistration;
+import dev.weir.replica.core.TransactionMessage;
+import dev.weir.replica.core.TransactionRejection;
+
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// The protocol in which a client keeps one epoch for all its transactions, and opens each by
+/// adding participants (KIP-98).
+///
+/// Not thread-safe: used only on the coordinator thread.
+final class LegacyProtocol implements TransactionProtocol {
+
+    private static final long NO_CONNECTION = Long.MIN_VALUE;
+
+    private final TransactionDecisions decisions;
+    private final ParticipantSet participants;
+    private final ShardContext context;
+
+    /// The connection on which a legacy client last made a request to this coordinator.
+    private long connection = NO_CONNECTION;
+
+    /// The timeout of a transaction that is already open starts again.
+    LegacyProtocol(
+            TransactionDecisions decisions, ParticipantSet participants, ShardContext context) {
+        this.decisions = decisions;
+        this.participants = participants;
+        this.context = context;
+        if (state().phase() == Phase.LEGACY_OPEN) {
+            startTimeout();
+        }
+    }
+
+    @Override
+    public boolean tryAdd(TransactionEvent.AddParticipants add) {
+        if (state().phase() == Phase.LEGACY_ABORTED) {
+            context.respondProven(add.callId(), new TransactionResult.Aborted());
+        } else if (state().phase() == Phase.LEGACY_IDLE && add.connection() != connection) {
+            // A delayed request would open a transaction without a client. Its abort would then be
+            // reported to a retry of the last commit.
+            connection = add.connection();
+            context.respond(add.callId(), new TransactionResult.Retry());
+        } else if (state().outcomes().isEmpty()) {
+            addParticipants(add);
+        } else {
+            // A participant that has not seen the outcome would add new writes to the old
+            // transaction.
+            return false;
+        }
+        return true;
+    }
+
+    private void addParticipants(TransactionEvent.AddParticipants add) {
+        var owner = state().instance().resourceOwner();
+        var added =
+                add.participants().stream()
+                        .filter(each -> !participants.contains(each))
+                        .distinct()
+                        .toList();
+        if (!participants.hasCapacityFor(added.size(), owner)) {
+            context.respond(
+                    add.callId(),
+                    participants.exceedsMaxCount(added.size())
+                            ? new TransactionResult.Overloaded("transaction participants")
+                            : context.memory().refusal(owner));
+            return;
+        }
+        connection = add.connection();
+        added.forEach(partition -> participants.register(partition, ParticipantRegistration.NONE));
+        if (state().phase() != Phase.LEGACY_OPEN) {
+            decisions.openLegacyTransaction();
+            startTimeout();
+        }
+        context.respondProven(add.callId(), new TransactionResult.Done());
+    }
+
+    private void startTimeout() {
+        decisions.markOpen(state().lastUsedMs());
+        decisions.restartTimeout();
+    }
+
+    @Override
+    public void end(TransactionEvent.End end) {
+        boolean isOpen = state().phase() == Phase.LEGACY_OPEN;
+        boolean isAborted = state().phase() == Phase.LEGACY_ABORTED;
+        if (!isOpen && (!isAborted || end.isCommit())) {
+            // An empty transaction, a retry, or a commit that comes too late.
+            boolean mayReportCommit =
+                    state().phase() == Phase.UNUSED
+                            || state().lastEnd().filter(LastEnd::isCommitted).isPresent();
+            boolean isCommitted = end.isCommit() && mayReportCommit;
+            context.respondProven(
+                    end.callId(), new TransactionResult.Ended(isCommitted, state().identity()));
+        } else if (end.connection() != connection) {
+            // The request does not name its transaction, and may have been delayed on a connection
+            // that the client has abandoned. Only a live client repeats it.
+            connection = end.connection();
+            context.respond(end.callId(), new TransactionResult.Retry());
+        } else if (isOpen) {
+            decisions.endAsRequested(end, state().identity(), Phase.LEGACY_IDLE);
+        } else {
+            decisions.save(state().withPhase(Phase.LEGACY_IDLE).usedAt(context.time().wallMs()));
+            context.respond(end.callId(), new TransactionResult.Ended(false, state().identity()));
+        }
+    }
+
+    @Override
+    public void abort(DecisionCause cause) {
+        if (state().phase() == Phase.LEGACY_OPEN) {
+            decisions.saveDecision(
+                    decisions
+                            .decide(false, state().identity(), cause)
+                            .withPhase(Phase.LEGACY_ABORTED));
+        }
+    }
+
+    @Override
+    public Optional<TransactionRejection> rejectionOf(TransactionMessage.Query query) {
+        if (state().phase() == Phase.LEGACY_ABORTED && !query.isOpen()) {
+            return Optional.of(TransactionRejection.EPOCH_ENDED);
+        }
+        return state().phase() == Phase.LEGACY_OPEN && participants.contains(query.participant())
+                ? Optional.empty()
+                : Optional.of(TransactionRejection.NOT_OPEN);
+    }
+
+    @Override
+    public OptionalLong beginGrant() {
+        return OptionalLong.of(state().decisionCount() + 1);
+    }
+
+    private TransactionState state() {
+        return decisions.state();
+    }
+}

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.transaction.core;
+
+import dev.weir.broker.transaction.core.TransactionState.LastEnd;
+import dev.weir.broker.transaction.core.TransactionState.Phase;
+import dev.weir.replica.core.OutcomeRun;
+import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.replica.core.TransactionMessage;
+
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/// Holds the durable state of one transactional id and the timeout of its open transaction. Stores
+/// each decision, and sends its outcome until all participants have acknowledged it.
+///
+/// Not thread-safe: used only on the coordinator thread.
+final class TransactionDecisions {
+
+    /// The interval at which unacknowledged outcomes are sent again.
+    private static final long RESEND_MS = 200;
+
+    /// The idle time after which acknowledgements are persisted, to spare a new coordinator the
+    /// work.
+    private static final long IDLE_WRITE_MS = 30_000;
+
+    private static final long NEVER = Long.MAX_VALUE;
+
+    private final ShardContext context;
+    private final ParticipantSet participants;
+    private TransactionState state;
+    private OptionalLong openSinceMs = OptionalLong.empty();
+
+    /// A legacy identity whose transactions were all opened by this coordinator, and none aborted.
+    private Optional<ProducerIdentity> neverAborted = Optional.empty();
+
+    private long resendAtMs = NEVER;
+    private long timeoutAtMs = NEVER;
+    private long idleWriteAtMs = NEVER;
+
+    TransactionDecisions(
+            TransactionState state, ParticipantSet participants, ShardContext context) {
+        this.state = state;
+        this.participants = participants;
+        this.context = context;
+    }
+
+    TransactionState state() {
+        return state;
+    }
+
+    /// Returns the wall-clock time at which the open transaction began, if one is known.
+    OptionalLong openSinceMs() {
+        return openSinceMs;
+    }
+
+    /// Records that a transaction has been open since at least the given wall-clock time.
+    void markOpen(long sinceMs) {
+        openSinceMs = OptionalLong.of(Math.min(sinceMs, openSinceMs.orElse(sinceMs)));
+    }
+
+    void restartTimeout() {
+        timeoutAtMs = nowMs() + state.instance().timeoutMs();
+    }
+
+    boolean hasTimedOut() {
+        return timeoutAtMs <= nowMs();
+    }
+
+    /// Returns the monotonic time of the next timeout or [#tick], or [Long#MAX_VALUE].
+    long deadlineMs() {
+        return Math.min(resendAtMs, Math.min(timeoutAtMs, idleWriteAtMs));
+    }
+
+    void tick() {
+        if (resendAtMs <= nowMs()) {
+            sendOutcomes();
+        }
+        if (idleWriteAtMs <= nowMs()) {
+            save(state);
+        }
+    }
+
+    /// Stores that a legacy client has opened a transaction.
+    void openLegacyTransaction() {
+        if (state.phase() == Phase.UNUSED) {
+            neverAborted = Optional.of(state.identity());
+        }
+        // The last end may have this identity, and must not be mistaken for the new transaction's.
+        save(
+                state.withPhase(Phase.LEGACY_OPEN)
+                        .withLastEnd(Optional.empty())
+                        .usedAt(context.time().wallMs()));
+    }
+
+    /// Epoch 0 is reserved for an id that has never been used, which Flink relies on.
+    ProducerIdentity nextIdentity() {
+        var identity = state.identity();
+        var owner = state.instance().resourceOwner();
+        return identity.epoch() < context.settings().maxEpoch()
+                ? new ProducerIdentity(identity.producerId(), (short) (identity.epoch() + 1))
+                : new ProducerIdentity(context.newProducerId(owner), (short) 1);
+    }
+
+    /// Returns the state with the decision, which the caller completes and passes to
+    /// [#saveDecision].
+    TransactionState decide(boolean isCommitted, ProducerIdentity next, DecisionCause cause) {
+        if (!isCommitted && state.phase() == Phase.LEGACY_OPEN) {
+            neverAborted = Optional.empty();
+        }
+        context.emit(
+                new TransactionEffect.Decided(
+                        state.transactionalId(), state.identity(), isCommitted, cause));
+        return state.withDecision(isCommitted, next);
+    }
+
+    void saveDecision(TransactionState decided) {
+        openSinceMs = OptionalLong.empty();
+        timeoutAtMs = NEVER;
+        save(decided.withOutcomes(decided.outcomesAfter(participants.minAcknowledgedSequence())));
+        sendOutcomes();
+    }
+
+    void endAsRequested(TransactionEvent.End end, ProducerIdentity next, Phase phase) {
+        var lastEnd = new LastEnd(end.identity(), end.isCommit(), next);
+        saveDecision(
+                decide(end.isCommit(), next, DecisionCause.REQUESTED)
+                        .withPhase(phase)
+                        .withLastEnd(Optional.of(lastEnd))
+                        .usedAt(context.time().wallMs()));
+        context.respond(end.callId(), new TransactionResult.Ended(end.isCommit(), next));
+    }
+
+    void save(TransactionState next) {
+        state = next;
+        idleWriteAtMs = NEVER;
+        context.write(new TransactionRecord.StateSaved(next));
+        participants.writeTombstones();
+    }
+
+    /// Returns the outcome of the transaction that is open at a participant. If the participant has
+    /// no outcome to acknowledge, either none of its writes was ever acknowledged to the producer,
+    /// or it has lost the marker in an unclean election.
+    boolean isCommitted(TransactionMessage.Query query) {
+        var unacknowledged = participants.unacknowledgedBy(query.participant(), state);
+        return state.outcomes().stream()
+                .filter(run -> run.covers(query.producerId(), query.epoch()))
+                .filter(run -> !run.keepsEpoch() || unacknowledged.contains(run))
+                .findFirst()
+                .map(OutcomeRun::isCommitted)
+                .orElseGet(
+                        () ->
+                                isKnownCommit(
+                                        new ProducerIdentity(query.producerId(), query.epoch())));
+    }
+
+    /// Returns whether everything that `identity` has written is known to be committed, although
+    /// the outcomes are no longer stored. A legacy identity has many transactions, and a
+    /// participant cannot tell which of them lost its marker, so the last end alone proves nothing
+    /// about it.
+    private boolean isKnownCommit(ProducerIdentity identity) {
+        var last = state.lastEnd().orElse(null);
+        if (last != null && last.identity().equals(identity) && !last.next().equals(identity)) {
+            return last.isCommitted();
+        }
+        boolean isUndecided =
+                state.phase() == Phase.LEGACY_OPEN && identity.equals(state.identity());
+        return !isUndecided && neverAborted.equals(Optional.of(identity));
+    }
+
+    /// Drops the outcomes that all participants have acknowledged.
+    void onParticipantsChanged() {
+        var remaining = state.outcomesAfter(participants.minAcknowledgedSequence());
+        if (remaining.size() < state.outcomes().size() || participants.hasUnwrittenTombstones()) {
+            state = state.withOutcomes(remaining);
+            idleWriteAtMs = nowMs() + IDLE_WRITE_MS;
+        }
+        scheduleResend();
+    }
+
+    void scheduleResend() {
+        resendAtMs =
+                participants.awaitsLeaders(state)
+                        ? Math.min(resendAtMs, nowMs() + RESEND_MS)
+                        : NEVER;
+    }
+
+    private void sendOutcomes() {
+        participants.sendOutcomes(state);
+        resendAtMs = NEVER;
+        scheduleResend();
+    }
+
+    private long nowMs() {
+        return context.time().nowMs();
+    }
+}
