@@ -25,7 +25,7 @@ public final class LogFixture {
     static final UUID DIRECTORY_ID = new UUID(7, 7);
     public static final TopicIdPartition PARTITION = new TopicIdPartition(new UUID(1, 2), 3);
     public static final LogConfig SMALL = new LogConfig(2_000, 1_000_000, 200);
-    static final LogDirectoryConfig BUDGETS =
+    public static final LogDirectoryConfig BUDGETS =
             new LogDirectoryConfig(1 << 20, 100, 1 << 20, 100, 512, 4096);
 
     private final Disk disk;

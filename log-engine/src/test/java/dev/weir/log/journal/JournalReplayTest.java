@@ -17,6 +17,8 @@ import dev.weir.log.disk.ForwardingDisk;
 import dev.weir.log.recovery.RecoveryFixture;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentIdentity;
+import dev.weir.log.segment.SegmentIndex;
+import dev.weir.log.segment.SegmentSidecar;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskOperation;
 
@@ -148,11 +150,12 @@ class JournalReplayTest {
         assertThat(TornJournalMarker.exists(log.disk, DIRECTORY)).isFalse();
     }
 
-    @Test
-    void ignoresEndOfFileThatIsShorterThanAFrameHeader() {
+    @ParameterizedTest
+    @ValueSource(ints = {Long.BYTES - 1, 10})
+    void ignoresEndOfFileThatIsShorterThanAFrameHeader(int remainingBytes) {
         writeJournaledSegment();
         try (var file = log.disk.open(JOURNAL)) {
-            file.trimTo(CONFIG.blockBytes() + 10);
+            file.trimTo(CONFIG.blockBytes() + remainingBytes);
         }
 
         replay();
@@ -301,6 +304,115 @@ class JournalReplayTest {
         assertLoss("do not continue it");
         assertThat(storedBatches()).isOne();
         assertThat(quarantined).containsExactly(OptionalLong.of(2));
+    }
+
+    @Test
+    void skipsEntryThatDoesNotContinueAnUnflushedSegmentWithoutASidecar() {
+        journal(log.writeActive(0, List.of(batch(0, 2))), BATCH_BYTES, 1);
+        log.disk.delete(log.files.sidecar(0));
+        recoveryPoint = 0;
+
+        replay();
+
+        assertEntrySkipped();
+    }
+
+    @Test
+    void skipsEntryWithoutASidecarBelowTheLogStart() {
+        writeJournaledSegment();
+        log.disk.delete(log.files.sidecar(0));
+        log.files.writeLogStart(2);
+
+        replay();
+
+        assertEntrySkipped();
+    }
+
+    @Test
+    void skipsEntryWithoutASidecarWhoseOffsetsBelongToTheNextSegment() {
+        writeJournaledSegment();
+        log.writeActive(1, batches(1));
+        log.disk.delete(log.files.sidecar(0));
+        recoveryPoint = 0;
+
+        replay();
+
+        assertEntrySkipped();
+    }
+
+    private void assertEntrySkipped() {
+        assertThat(losses).isEmpty();
+        assertThat(quarantined).isEmpty();
+        assertThat(storedBatches()).isOne();
+    }
+
+    /// Recovery truncates the segment at an invalid batch unless that batch was durable.
+    @ParameterizedTest
+    @CsvSource({"0, 1, 1", "1, 2, 0"})
+    void entryAfterMissingFramesAndAnInvalidBatchIsReplayedOnlyIfThatBatchWasFlushed(
+            long flushedOffset, int batchCount, int quarantinedCount) {
+        nextSequence = 2;
+        writeJournaledSegment();
+        log.disk.corrupt(log.files.log(0), BATCH_BYTES - 2, 1);
+        recoveryPoint = flushedOffset;
+
+        replay();
+
+        assertLoss("missing frames: 1");
+        assertThat(storedBatches()).isEqualTo(batchCount);
+        assertThat(quarantined).hasSize(quarantinedCount);
+    }
+
+    @Test
+    void skipsEntryOfMissingSegmentBelowTheLogStart() {
+        writeJournaledSegment();
+        log.disk.delete(log.files.log(0));
+        log.files.writeLogStart(2);
+
+        replay();
+
+        assertThat(quarantined).isEmpty();
+        assertThat(TornJournalMarker.exists(log.disk, DIRECTORY)).isFalse();
+    }
+
+    @Test
+    void skipsEntryOfMissingSegmentWhoseSidecarRecordsATruncation() {
+        writeJournaledSegment();
+        var path = log.files.sidecar(0);
+        var content = SegmentSidecar.read(log.disk, path).orElseThrow();
+        try (var sidecar = SegmentSidecar.of(log.disk, path, content)) {
+            sidecar.writeTruncation(new SegmentIndex.Entry(0, 0, -1, 0));
+            sidecar.flush();
+        }
+        log.disk.delete(log.files.log(0));
+        recoveryPoint = 0;
+
+        replay();
+
+        assertThat(quarantined).isEmpty();
+    }
+
+    @Test
+    void quarantinesEntryOfMissingSealedSegmentAboveTheRecoveryPoint() {
+        journal(log.writeSealed(0, batches(0, 1)), BATCH_BYTES, 1);
+        log.disk.delete(log.files.log(0));
+        recoveryPoint = 0;
+
+        replay();
+
+        assertThat(quarantined).containsExactly(OptionalLong.empty());
+    }
+
+    @Test
+    void quarantinesEntryOfMissingDurableSegmentBetweenTwoOthersAsPending() {
+        log.writeSealed(0, batches(0));
+        journal(log.files.identity(1), BATCH_BYTES, 2);
+        log.writeActive(3, batches(3));
+        recoveryPoint = 3;
+
+        replay();
+
+        assertThat(quarantined).containsExactly(OptionalLong.of(3));
     }
 
     @Test

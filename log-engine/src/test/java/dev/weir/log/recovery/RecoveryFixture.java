@@ -3,6 +3,7 @@ package dev.weir.log.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.log.LogDirectoryConfig;
 import dev.weir.log.LogFixture;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.segment.PartitionFiles;
@@ -30,10 +31,14 @@ public final class RecoveryFixture {
     private static final int INDEX_INTERVAL_BYTES = 2 * BATCH_BYTES;
 
     public final SimulatedDisk disk = new SimulatedDisk();
-    public final PartitionFiles files =
-            LogFixture.files(LogFixture.formatted(disk, DIRECTORY).open());
+    public final PartitionFiles files;
 
     public RecoveryFixture() {
+        this(LogFixture.BUDGETS);
+    }
+
+    RecoveryFixture(LogDirectoryConfig config) {
+        files = LogFixture.files(LogFixture.formatted(disk, DIRECTORY).open(config, Runnable::run));
         files.create();
     }
 

@@ -7,11 +7,13 @@ import static dev.weir.log.recovery.RecoveryFixture.ranges;
 import static dev.weir.log.recovery.RecoveryMode.KEEP_ALL;
 import static dev.weir.log.recovery.RecoveryMode.KEEP_VALID_PREFIX;
 import static dev.weir.log.recovery.RecoveryMode.REJECT_TORN_TAIL;
+import static dev.weir.log.recovery.RecoveryMode.TRUNCATE_AMBIGUOUS_GAP;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.log.LogException;
+import dev.weir.log.LogFixture;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentIdentity;
 import dev.weir.log.segment.SegmentIndex;
@@ -62,6 +64,27 @@ class RecoveryModeTest {
     }
 
     @Test
+    void sidecarOfAnInterruptedCopyDoesNotShowThatAGapWasDurable() {
+        log.writeSealed(0, batches(0, 1));
+        log.writeSealed(2, batches(2, 3));
+        log.writeActive(4, batches(4));
+        log.disk.rename(log.files.log(2), TailRewriter.temporaryPath(log.files.log(2)));
+
+        assertThat(ranges(log.recover(2, KEEP_ALL))).containsExactly("0-2");
+    }
+
+    @Test
+    void sidecarOfAnExpiredSegmentDoesNotShowThatALaterGapWasDurable() {
+        log.writeSealed(0, batches(0, 1));
+        log.writeSealed(2, batches(2, 3));
+        log.writeActive(6, batches(6));
+        log.files.writeLogStart(2);
+        log.disk.delete(log.files.log(0));
+
+        assertThat(ranges(log.recover(4, KEEP_ALL))).containsExactly("2-4");
+    }
+
+    @Test
     void rejectsMissingDurableTail() {
         log.writeSealed(0, batches(0, 1));
         assertRejected(6, KEEP_VALID_PREFIX, "batches up to offset 6");
@@ -93,6 +116,44 @@ class RecoveryModeTest {
         assertRejected(2, KEEP_ALL, "DURABLE_BYTES_CORRUPT");
 
         assertThat(ranges(log.recover(2, KEEP_VALID_PREFIX))).containsExactly("0-2", "2-3");
+    }
+
+    @Test
+    void sealedSegmentWithoutValidBatchAboveRecoveryPointIsDeletedOnlyAfterAnIoError() {
+        log.writeSealed(0, batches(0, 1));
+        log.writeSealed(2, batches(2, 3));
+        log.writeActive(4, batches(4));
+        log.trim(log.files.log(2), BATCH_BYTES / 2);
+        assertRejected(2, KEEP_ALL, "DURABLE_BYTES_CORRUPT");
+
+        assertThat(ranges(log.recover(2, KEEP_VALID_PREFIX))).containsExactly("0-2");
+        assertThat(log.files.segmentBaseOffsets()).containsExactly(0L);
+    }
+
+    /// The base offset 5 differs from the expected offset 1 in one bit.
+    @ParameterizedTest
+    @CsvSource({"0, 1", "6, 6"})
+    void lastBatchAfterAnAmbiguousGapIsKeptOnlyBelowRecoveryPoint(long recoveryPoint, long end) {
+        log.writeActive(0, batches(0, 5));
+
+        var result = log.recover(recoveryPoint, TRUNCATE_AMBIGUOUS_GAP);
+
+        assertThat(result.logEndOffset()).isEqualTo(end);
+    }
+
+    @Test
+    void keepsAmbiguousGapThatALaterBatchConfirms() {
+        log.writeActive(0, batches(0, 5, 6));
+
+        assertThat(ranges(log.recover(0, TRUNCATE_AMBIGUOUS_GAP))).containsExactly("0-7");
+    }
+
+    @Test
+    void keepsAmbiguousGapThatALaterSegmentConfirms() {
+        log.writeActive(0, batches(0, 5));
+        log.writeActive(6, batches(6));
+
+        assertThat(ranges(log.recover(0, TRUNCATE_AMBIGUOUS_GAP))).containsExactly("0-6", "6-7");
     }
 
     @Test
@@ -149,6 +210,16 @@ class RecoveryModeTest {
                 .isNotNull();
     }
 
+    /// After a failed flush, the sidecar may be only in the page cache.
+    @Test
+    void replacesIntactSidecarOfTheLastSegmentOnlyAfterAnIoError() {
+        var identity = log.writeSealed(0, batches(0, 1));
+
+        assertThat(log.recover(2, KEEP_ALL).segments().getLast().identity()).isEqualTo(identity);
+        assertThat(log.recover(2, KEEP_VALID_PREFIX).segments().getLast().identity())
+                .isNotEqualTo(identity);
+    }
+
     @Test
     void copiesNothingIfOnlyRemovedOffsetsAreAboveRecoveryPoint() {
         var index = log.writeBatches(0, batches(0, 1, 2));
@@ -181,6 +252,38 @@ class RecoveryModeTest {
         assertRejected(4, KEEP_VALID_PREFIX, "the valid batch that the recovery scan found");
 
         assertThat(log.disk.openFiles()).isEqualTo(openFiles);
+    }
+
+    @Test
+    void copyOfTheTailRejectsCorruptBatchBeforeAnInvalidHeader() {
+        log.writeActive(0, batches(0, 1, 2, 3, 4));
+        log.corruptValue(2);
+        log.overwrite(log.files.log(0), 3L * BATCH_BYTES, ByteBuffer.allocate(BATCH_BYTES));
+
+        assertRejected(4, KEEP_VALID_PREFIX, "crc");
+    }
+
+    @Test
+    void copyOfTheTailRejectsCorruptBatchWhoseOffsetsTheNextBatchDoesNotContinue() {
+        log.writeActive(0, batches(0, 1, 2, 3, 4));
+        log.corruptValue(2);
+        log.flip(2 * BATCH_BYTES + Long.BYTES - 1, 2);
+
+        assertRejected(4, KEEP_VALID_PREFIX, "the valid batch that the recovery scan found");
+    }
+
+    /// With a downsampled index, the copy would have to read the destroyed second batch.
+    @Test
+    void copyOfTheTailStartsNearTheRecoveryPointDespiteTheIndexMemoryLimit() {
+        var limited = new RecoveryFixture(LogFixture.BUDGETS.withMaxSegmentHeapBytes(1));
+        limited.writeEpochs();
+        limited.writeSealed(0, batches(0, 1, 2, 3, 4, 5, 6, 7, 8));
+        limited.writeSealed(9, batches(9, 10, 11));
+        limited.writeActive(12, batches(12));
+        limited.overwrite(limited.files.log(0), BATCH_BYTES, ByteBuffer.allocate(BATCH_BYTES));
+
+        assertThat(ranges(limited.recover(6, KEEP_VALID_PREFIX)))
+                .containsExactly("0-6", "6-9", "9-12", "12-13");
     }
 
     @Test

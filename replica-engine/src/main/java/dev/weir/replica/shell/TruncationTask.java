@@ -93,7 +93,7 @@ final class TruncationTask {
                         reset.logStart(),
                         reset.isRecopy()
                                 ? ", because compaction may have left the two logs with different"
-                                      + " records"
+                                        + " records"
                                 : "");
         begin(
                 () -> {

@@ -3,6 +3,7 @@ package dev.weir.replica.core;
 
 import static dev.weir.replica.core.ReplicaHarness.NODE;
 import static dev.weir.replica.core.ReplicaHarness.OTHER;
+import static dev.weir.replica.core.ReplicaHarness.assignment;
 import static dev.weir.replica.core.ReplicaHarness.config;
 import static dev.weir.replica.core.ReplicaHarness.directory;
 import static dev.weir.replica.core.ReplicaHarness.incarnation;
@@ -42,7 +43,7 @@ class CommittedTruncationTest {
 
     private ReplicationSessionId follow(
             int leaderEpoch, int uncleanEpoch, List<Integer> isr, List<Integer> elr) {
-        follower.image(
+        return follow(
                 AssignmentBuilder.of(
                                 Stream.of(OTHER, NODE)
                                         .map(
@@ -58,8 +59,11 @@ class CommittedTruncationTest {
                         .isr(isr)
                         .elr(elr)
                         .uncleanEpoch(uncleanEpoch)
-                        .build(),
-                config(Durability.FSYNC, 1));
+                        .build());
+    }
+
+    private ReplicationSessionId follow(PartitionAssignment assignment) {
+        follower.image(assignment, config(Durability.FSYNC, 1));
         return follower.sent(ReplicaMessage.OpenSession.class).getLast().session();
     }
 
@@ -106,6 +110,38 @@ class CommittedTruncationTest {
                 .matches(ReplicaEffect.ReportIncompleteLeader::isLossUncertain);
         assertThat(follower.take(ReplicaEffect.TruncateTo.class)).isEmpty();
         assertThat(follower.replica.view().isAheadOfLeader()).as("not a finding").isFalse();
+    }
+
+    @Test
+    void fencedElrMemberKeepsTheLongerLogWithoutAskingToLead() {
+        var leader = new AssignedReplica(OTHER, incarnation(OTHER), directory(OTHER), true);
+        var fenced = new AssignedReplica(NODE, incarnation(NODE), directory(NODE), false);
+        var alone = AssignmentBuilder.of(leader, fenced).epochs(5, 5).isr(List.of(OTHER));
+        var session = follow(alone.elr(List.of(NODE)).build());
+
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 7, true));
+
+        assertThat(follower.take(ReplicaEffect.ReportIncompleteLeader.class)).isEmpty();
+        assertThat(follower.take(ReplicaEffect.TruncateTo.class)).isEmpty();
+    }
+
+    @Test
+    void replicaOutsideTheElrTruncatesTheLongerLog() {
+        var alone = assignment(OTHER, 5, 5, List.of(OTHER, NODE, 3), List.of(OTHER));
+        var session = follow(AssignmentBuilder.from(alone).elr(List.of(3)).build());
+
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 7, true));
+
+        truncateTo(7);
+    }
+
+    @Test
+    void elrMemberTruncatesALongerLogFromBeforeAnUncleanElection() {
+        var session = follow(5, 4, List.of(OTHER), List.of(NODE));
+
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 7, true));
+
+        truncateTo(7);
     }
 
     @Test

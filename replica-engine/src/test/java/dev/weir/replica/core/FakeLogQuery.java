@@ -20,6 +20,9 @@ final class FakeLogQuery implements ReplicaLogView {
     long purgeOffset;
     boolean isCorrupt;
 
+    /// Whether the state of any producer may have been dropped to save memory.
+    boolean mayHaveDroppedProducers;
+
     /// The first offset of an open transaction.
     long firstOpenOffset = Long.MAX_VALUE;
 
@@ -41,6 +44,9 @@ final class FakeLogQuery implements ReplicaLogView {
     @Override
     public SequenceCheck check(
             long producerId, short producerEpoch, int baseSequence, int recordCount, long nowMs) {
+        if (mayHaveDroppedProducers) {
+            return new SequenceCheck.Unverifiable();
+        }
         return producers.check(producerId, producerEpoch, baseSequence, recordCount, nowMs);
     }
 

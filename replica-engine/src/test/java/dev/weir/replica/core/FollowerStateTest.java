@@ -692,4 +692,26 @@ class FollowerStateTest {
 
         assertThat(opened().isDiskFull()).isFalse();
     }
+
+    @Test
+    void ignoresFingerprintOfAnEarlierSession() {
+        var earlier = follow(Durability.FSYNC, true);
+        follower.image(ledBy(OTHER, 6, 6, true), config(Durability.FSYNC, 1));
+        assertThat(opened().session()).isNotEqualTo(earlier.session());
+
+        follower.step(new ReplicaEvent.FingerprintRead(OTHER, earlier, LogFingerprint.NONE));
+
+        assertThat(opensNothing()).isTrue();
+    }
+
+    @Test
+    void ignoresFingerprintOfAnAcceptedSession() {
+        var open = follow(Durability.FSYNC, true);
+        follower.receive(
+                OTHER, new ReplicaMessage.Push(open.session(), 5, 9, PushedBatches.NONE, 9, 0));
+
+        follower.step(new ReplicaEvent.FingerprintRead(OTHER, open, LogFingerprint.NONE));
+
+        assertThat(opensNothing()).isTrue();
+    }
 }

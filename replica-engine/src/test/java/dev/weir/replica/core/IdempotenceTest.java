@@ -61,6 +61,19 @@ class IdempotenceTest {
     }
 
     @Test
+    void unverifiableRetryIsRejectedAsOverloadedWhileALaterBatchIsUnwritten() {
+        replica.produce("a", sequenced(PID, 0, 0, 3), Acks.LEADER);
+        replica.holdAppends = true;
+        replica.produce("b", sequenced(PID, 0, 3, 1), Acks.LEADER);
+        replica.log.mayHaveDroppedProducers = true;
+
+        replica.produce("again", sequenced(PID, 0, 0, 3), Acks.LEADER);
+
+        assertThat(replica.outcome("again")).containsInstanceOf(ProduceOutcome.Overloaded.class);
+        assertThat(replica.appends).hasSize(2);
+    }
+
+    @Test
     void duplicateOfRejectedAppendIsRejected() {
         replica.holdAppends = true;
         replica.produce("a", sequenced(PID, 0, 0, 3), Acks.ALL);

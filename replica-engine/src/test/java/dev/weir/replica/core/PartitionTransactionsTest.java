@@ -241,7 +241,7 @@ class PartitionTransactionsTest {
 
     @Test
     void reportsTheAbortOfATransactionThatBeganBeforeAnUncleanElection() {
-        assertThat(abortRecoveredTransaction(1))
+        assertThat(endRecoveredTransaction(1, false))
                 .containsExactly(
                         new ReplicaEffect.ReportAbortAfterUncleanElection(
                                 TransactionalProducerIds.of(0, 0), 0));
@@ -249,17 +249,22 @@ class PartitionTransactionsTest {
 
     @Test
     void doesNotReportAnAbortAfterACleanElection() {
-        assertThat(abortRecoveredTransaction(0)).isEmpty();
+        assertThat(endRecoveredTransaction(0, false)).isEmpty();
     }
 
-    private List<ReplicaEffect.ReportAbortAfterUncleanElection> abortRecoveredTransaction(
-            int uncleanEpoch) {
+    @Test
+    void doesNotReportACommitAfterAnUncleanElection() {
+        assertThat(endRecoveredTransaction(1, true)).isEmpty();
+    }
+
+    private List<ReplicaEffect.ReportAbortAfterUncleanElection> endRecoveredTransaction(
+            int uncleanEpoch, boolean isCommitted) {
         replica.log.openTransactions =
                 List.of(new OpenTransaction(TransactionalProducerIds.of(0, 0), (short) 3, 0));
         replica.image(
                 AssignmentBuilder.from(ReplicaHarness.alone(1)).uncleanEpoch(uncleanEpoch).build(),
                 PartitionConfig.DEFAULT);
-        respond(new TransactionMessage.Denial(TransactionRejection.EPOCH_ENDED, false));
+        respond(new TransactionMessage.Denial(TransactionRejection.EPOCH_ENDED, isCommitted));
         assertThat(replica.take(ReplicaEffect.AppendMarker.class)).hasSize(1);
         return replica.take(ReplicaEffect.ReportAbortAfterUncleanElection.class);
     }

@@ -140,6 +140,33 @@ class ReplicaStateMachineTest {
     }
 
     @Test
+    void leaderFromTheElrAppendsAsSoonAsAFollowerJoins() {
+        var replica = new ReplicaHarness();
+        var both = List.of(NODE, OTHER);
+        var alone = assignment(NODE, 1, 1, both, List.of(NODE));
+        var config = config(Durability.FSYNC, 2);
+        replica.image(AssignmentBuilder.from(alone).elr(List.of(OTHER)).build(), config);
+
+        replica.image(assignment(NODE, 1, 2, both, both), config);
+        replica.produce("a", plain(1), Acks.LEADER);
+
+        assertThat(replica.receipt("a").baseOffset()).isZero();
+    }
+
+    @Test
+    void leaderFromTheElrAppendsAtOnceIfMinIsrIsOne() {
+        var replica = new ReplicaHarness();
+        var alone = assignment(NODE, 1, 1, List.of(NODE, OTHER), List.of(NODE));
+        replica.image(
+                AssignmentBuilder.from(alone).elr(List.of(OTHER)).build(),
+                config(Durability.FSYNC, 1));
+
+        replica.produce("a", plain(1), Acks.LEADER);
+
+        assertThat(replica.receipt("a").baseOffset()).isZero();
+    }
+
+    @Test
     void replicaThatWasOutOfSyncJoinsOnlyAfterTheElrHadTimeToCompareLogs() {
         var replica = new ReplicaHarness();
         var alone = assignment(NODE, 1, 1, List.of(NODE, OTHER, 3), List.of(NODE));

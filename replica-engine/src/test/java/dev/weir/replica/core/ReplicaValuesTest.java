@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.weir.common.DeletionBoundary;
+import dev.weir.log.epoch.LeaderEpochHistory;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -146,5 +147,31 @@ class ReplicaValuesTest {
                                 .filter(TransactionalProducerIds::contains))
                 .containsExactly(first, end - 1);
         assertThat(TransactionalProducerIds.shardOf(end - 1)).isEqualTo(23);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 2", "2, 5", "3, 5", "4, 9"})
+    void epochOfALogTailEndsAtTheNextEpochOrTheLogEnd(int epoch, long endOffset) {
+        var tail = new LogTail(9, 8, LeaderEpochHistory.empty().assign(2, 2).assign(4, 5));
+
+        assertThat(tail.endOfEpoch(epoch)).isEqualTo(endOffset);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "same log, 2, 4, 9, 0",
+        "earlier start, 0, 4, 9, 0",
+        "later start, 3, 4, 9, 0",
+        "earlier end, 2, 4, 6, 2",
+        "other last epoch, 2, 3, 9, 3"
+    })
+    void logTailCountsTheCommittedOffsetsThatAnotherLogLacks(
+            String name, long startOffset, int lastEpoch, long endOffset, long missingCount) {
+        var tail = new LogTail(9, 8, LeaderEpochHistory.empty().assign(2, 2).assign(4, 5));
+        var epochs = LeaderEpochHistory.empty().assign(2, startOffset).assign(lastEpoch, 5);
+
+        assertThat(tail.committedOffsetsMissingFrom(new LogTail(endOffset, 5, epochs)))
+                .as(name)
+                .isEqualTo(missingCount);
     }
 }

@@ -74,6 +74,31 @@ class UnexpectedReplicationInputTest {
     }
 
     @Test
+    void rejectsSessionAfterThePartitionHasLostItsLeader() {
+        var leaderless = assignment(PartitionAssignment.NO_LEADER, 2, 2, ALL, List.of());
+        leader.image(leaderless, PartitionConfig.DEFAULT);
+        leader.otherEffects.clear();
+
+        leader.open(OTHER, 8, 1, 2, 1);
+
+        assertThat(leader.sent(ReplicaMessage.class))
+                .containsExactly(new ReplicaMessage.Rejected(session(OTHER, 8), 2));
+    }
+
+    @Test
+    void ignoresFingerprintThatWasReadInAnEarlierEpoch() {
+        var open =
+                new ReplicaMessage.OpenSession(
+                        session(OTHER, 8), 1, directory(OTHER), LANE, 2, 1, 0, false);
+        leader.image(assignment(NODE, 2, 2, ALL, ISR), PartitionConfig.DEFAULT);
+        leader.otherEffects.clear();
+
+        leader.step(new ReplicaEvent.FingerprintRead(OTHER, open, LogFingerprint.NONE));
+
+        assertThat(leader.otherEffects).isEmpty();
+    }
+
+    @Test
     void endsSessionOfFollowerThatFlushedMoreThanItAppended() {
         leader.ack(OTHER, 7, 1, 1, 2);
 
