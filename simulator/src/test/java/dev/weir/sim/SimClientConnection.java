@@ -4,6 +4,7 @@ package dev.weir.sim;
 import dev.weir.broker.coordinator.CoordinatorListener;
 import dev.weir.broker.group.core.GroupEffect;
 import dev.weir.broker.group.core.GroupEvent;
+import dev.weir.broker.transaction.core.ProducerConnection;
 import dev.weir.broker.transaction.core.TransactionEffect;
 import dev.weir.broker.transaction.core.TransactionEvent;
 import dev.weir.broker.transaction.core.TransactionResult;
@@ -18,6 +19,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
@@ -151,10 +153,11 @@ final class SimClientConnection {
 
     /// Returns a handler that submits a request to the transaction coordinator.
     ///
-    /// @param request creates the request for the number of its connection
-    Handler<TransactionResult> submit(LongFunction<TransactionEvent.Request> request) {
+    /// @param request creates the request for its connection
+    Handler<TransactionResult> submit(
+            Function<ProducerConnection, TransactionEvent.Request> request) {
         return (node, connection, respond) -> {
-            var event = request.apply(connection);
+            var event = request.apply(new ProducerConnection(connection, true));
             if (engine.isTracing()) {
                 engine.trace(node + " receives " + simulation.describe(event));
             }

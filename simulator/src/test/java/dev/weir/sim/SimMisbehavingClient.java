@@ -133,14 +133,14 @@ final class SimMisbehavingClient implements SimulationEngine.Process {
                 new SimClientConnection(simulation, this, simulation.shardOf(transactionalId));
         connection.call(
                 connection.submit(
-                        number ->
+                        used ->
                                 new TransactionEvent.End(
                                         simulation.nextNumber(),
                                         transactionalId,
                                         identity,
                                         true,
                                         true,
-                                        number)),
+                                        used)),
                 result ->
                         result.ifPresent(
                                 it ->

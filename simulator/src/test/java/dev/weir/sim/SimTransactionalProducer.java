@@ -2,6 +2,7 @@
 package dev.weir.sim;
 
 import dev.weir.broker.transaction.core.DecisionCause;
+import dev.weir.broker.transaction.core.ProducerConnection;
 import dev.weir.broker.transaction.core.TransactionEvent;
 import dev.weir.broker.transaction.core.TransactionResult;
 import dev.weir.common.TopicIdPartition;
@@ -15,7 +16,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.function.LongFunction;
+import java.util.function.Function;
 
 /// One instance of a [SimTransactionalApplication]. It initializes its transactional id and runs
 /// one transaction after another, reacting to errors as the clients of its protocol do.
@@ -139,7 +140,7 @@ final class SimTransactionalProducer {
                 });
     }
 
-    private LongFunction<TransactionEvent.Request> initRequest() {
+    private Function<ProducerConnection, TransactionEvent.Request> initRequest() {
         var previous = identity();
         var owner =
                 Optional.of(simulation.presumedLeader(simulation.shardOf(transactionalId)))
@@ -325,7 +326,8 @@ final class SimTransactionalProducer {
 
     /// Repeats a request to the coordinator until its result is final.
     private void call(
-            LongFunction<TransactionEvent.Request> request, Consumer<TransactionResult> onResult) {
+            Function<ProducerConnection, TransactionEvent.Request> request,
+            Consumer<TransactionResult> onResult) {
         coordinator.call(
                 coordinator.submit(request),
                 response -> {

@@ -266,7 +266,7 @@ final class TransactionMutations {
                                     "a delayed EndTxn of a legacy client ends its next transaction",
                                     "X1 X2 X4",
                                     "LegacyProtocol",
-                                    "end.connection() != connection",
+                                    "!delayedRequests.admit(end.connection())",
                                     "false")
                             .withLikelySeed(54),
                     inTransaction(

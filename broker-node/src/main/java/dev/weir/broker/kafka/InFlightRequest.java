@@ -383,6 +383,11 @@ final class InFlightRequest implements KafkaCall {
     }
 
     @Override
+    public long connectionNumber() {
+        return host.number();
+    }
+
+    @Override
     public <T extends AutoCloseable> T connectionAttribute(Class<T> type, Supplier<T> factory) {
         return host.connectionAttribute(type, factory);
     }

@@ -88,6 +88,9 @@ public interface KafkaCall {
     /// Returns the connection's event loop.
     EventLoop eventLoop();
 
+    /// Returns a number that is higher for each later connection of this process.
+    long connectionNumber();
+
     /// Returns per-connection handler state, which is created on first use and closed with the
     /// connection. Event loop only.
     <T extends AutoCloseable> T connectionAttribute(Class<T> type, Supplier<T> factory);

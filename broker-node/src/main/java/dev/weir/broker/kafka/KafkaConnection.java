@@ -35,6 +35,7 @@ import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /// The Netty handler for one Kafka client connection. It reads requests, starts them in arrival
@@ -51,6 +52,7 @@ import java.util.function.Supplier;
 final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRegistry.Stream {
 
     private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
+    private static final AtomicLong LAST_NUMBER = new AtomicLong();
 
     private static final int MAX_IN_FLIGHT_REQUESTS = 1_024;
 
@@ -75,6 +77,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     private final Set<InFlightRequest> inFlight = new HashSet<>();
 
     private final ConnectionAttributes attributes = new ConnectionAttributes();
+    private final long number = LAST_NUMBER.incrementAndGet();
 
     /// Received bytes that have not been processed yet.
     private final ArrayDeque<ByteBuf> inbound = new ArrayDeque<>();
@@ -618,6 +621,11 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     /// only.
     <T extends AutoCloseable> T connectionAttribute(Class<T> type, Supplier<T> factory) {
         return attributes.getOrCreate(type, factory);
+    }
+
+    /// See [KafkaCall#connectionNumber].
+    long number() {
+        return number;
     }
 
     /// Queues the response to `call` for sending. Event loop only.

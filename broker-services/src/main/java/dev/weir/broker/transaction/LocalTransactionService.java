@@ -12,6 +12,7 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.broker.transaction.core.DecisionCause;
+import dev.weir.broker.transaction.core.ProducerConnection;
 import dev.weir.broker.transaction.core.TransactionEvent;
 import dev.weir.broker.transaction.core.TransactionResult;
 import dev.weir.broker.transaction.core.TransactionSnapshot;
@@ -129,13 +130,12 @@ public final class LocalTransactionService {
     /// Adds partitions to the transaction of a legacy client, either all of them or none. The
     /// caller needs `WRITE` on their topics.
     ///
-    /// @param connection see [TransactionEvent.AddParticipants]
     /// @return the errors of the partitions that are denied or unknown; empty if all were added.
     ///   Also fails with `PARTITION_LIMIT`
     public CompletableFuture<Map<RequestedPartition, ApiError>> addPartitions(
             String id,
             ProducerIdentity identity,
-            long connection,
+            ProducerConnection connection,
             List<RequestedPartition> partitions,
             RequestContext caller) {
         return authorize(id, Operation.WRITE, caller)
@@ -170,12 +170,10 @@ public final class LocalTransactionService {
 
     /// Adds a group's offsets to the transaction of a legacy client. The caller needs `READ` on the
     /// group.
-    ///
-    /// @param connection see [TransactionEvent.AddParticipants]
     public CompletableFuture<Void> addGroup(
             String id,
             ProducerIdentity identity,
-            long connection,
+            ProducerConnection connection,
             String group,
             RequestContext caller) {
         return authorize(id, Operation.WRITE, caller)
@@ -196,7 +194,7 @@ public final class LocalTransactionService {
     private CompletableFuture<Void> add(
             String id,
             ProducerIdentity identity,
-            long connection,
+            ProducerConnection connection,
             List<TopicIdPartition> participants,
             RequestContext caller) {
         return submit(
@@ -218,7 +216,7 @@ public final class LocalTransactionService {
             ProducerIdentity identity,
             boolean isCommit,
             boolean acceptsNewEpoch,
-            long connection,
+            ProducerConnection connection,
             RequestContext caller) {
         return authorize(id, Operation.WRITE, caller)
                 .thenCompose(

@@ -11,6 +11,7 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.transaction.core.DecisionCause;
+import dev.weir.broker.transaction.core.ProducerConnection;
 import dev.weir.broker.transaction.core.TransactionResult;
 import dev.weir.broker.transaction.wire.RemoteTransactionClient;
 import dev.weir.replica.core.ProducerIdentity;
@@ -29,9 +30,6 @@ import java.util.stream.Stream;
 ///
 /// Thread-safe; never blocks or throws. Results fail as described for [LocalTransactionService].
 public final class TransactionService {
-
-    /// The connection of a routed request. Only legacy clients need one, and they are never routed.
-    public static final long NO_CONNECTION = -1;
 
     private final LocalTransactionService local;
     private final CoordinatorRouter routes;
@@ -121,7 +119,8 @@ public final class TransactionService {
                 LeaderRequest.of(
                         () -> {
                             onAttempt.run();
-                            return local.end(id, identity, isCommit, true, NO_CONNECTION, caller);
+                            return local.end(
+                                    id, identity, isCommit, true, ProducerConnection.NONE, caller);
                         },
                         (nodeId, context) -> {
                             onAttempt.run();

@@ -22,6 +22,7 @@ import dev.weir.broker.net.ContextHeader;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
+import dev.weir.broker.transaction.core.ProducerConnection;
 import dev.weir.cli.CliRunResult;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.WeirClient;
@@ -133,7 +134,7 @@ class TransactionServiceTest {
                         .addPartitions(
                                 "all-or-none",
                                 identity,
-                                1,
+                                new ProducerConnection(2, true),
                                 List.of(partition("orders", 0), unknown),
                                 CALLER)
                         .join();
@@ -146,7 +147,7 @@ class TransactionServiceTest {
                                                 .addPartitions(
                                                         "all-or-none",
                                                         identity,
-                                                        1,
+                                                        new ProducerConnection(2, true),
                                                         million,
                                                         CALLER))
                                 .reason())
@@ -162,7 +163,7 @@ class TransactionServiceTest {
                         .addPartitions(
                                 "not-added",
                                 producer.identity(),
-                                1,
+                                new ProducerConnection(2, true),
                                 List.of(partition("orders", 1)),
                                 CALLER)
                         .join();
@@ -183,7 +184,7 @@ class TransactionServiceTest {
                         local.addPartitions(
                                         "legacy",
                                         identity,
-                                        1,
+                                        new ProducerConnection(2, true),
                                         List.of(partition("orders", 1)),
                                         CALLER)
                                 .join())
@@ -197,14 +198,15 @@ class TransactionServiceTest {
                                         local.addPartitions(
                                                 "legacy",
                                                 identity,
-                                                1,
+                                                new ProducerConnection(2, true),
                                                 List.of(partition("orders", 1)),
                                                 CALLER))
                                 .reason())
                 .isEqualTo(ErrorReason.TRANSACTION_ABORTED);
-        assertThat(errorOf(local.end("legacy", identity, false, false, 2, CALLER)).reason())
+        var older = new ProducerConnection(1, true);
+        assertThat(errorOf(local.end("legacy", identity, false, false, older, CALLER)).reason())
                 .isEqualTo(ErrorReason.CONCURRENT_TRANSACTIONS);
-        assertThat(local.end("legacy", identity, false, false, 2, CALLER).join().next())
+        assertThat(local.end("legacy", identity, false, false, older, CALLER).join().next())
                 .isEqualTo(identity);
     }
 

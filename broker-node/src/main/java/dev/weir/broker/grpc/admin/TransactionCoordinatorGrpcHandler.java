@@ -21,8 +21,8 @@ import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.transaction.LocalTransactionService;
 import dev.weir.broker.transaction.TransactionFilter;
 import dev.weir.broker.transaction.TransactionMessageRouter;
-import dev.weir.broker.transaction.TransactionService;
 import dev.weir.broker.transaction.core.DecisionCause;
+import dev.weir.broker.transaction.core.ProducerConnection;
 import dev.weir.broker.transaction.wire.TransactionDescriptionMessages;
 import dev.weir.broker.transaction.wire.TransactionMessageCodec;
 import dev.weir.broker.transaction.wire.TransactionProtos;
@@ -121,7 +121,7 @@ public record TransactionCoordinatorGrpcHandler(
                                 identity,
                                 request.getCommit(),
                                 true,
-                                TransactionService.NO_CONNECTION,
+                                ProducerConnection.NONE,
                                 caller),
                 ended ->
                         TransactionEndResponse.newBuilder()

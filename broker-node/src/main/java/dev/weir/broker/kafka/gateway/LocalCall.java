@@ -111,6 +111,11 @@ record LocalCall<R>(KafkaCall outer, RequestContext caller, CompletableFuture<Re
     }
 
     @Override
+    public long connectionNumber() {
+        return outer.connectionNumber();
+    }
+
+    @Override
     public <V extends AutoCloseable> V connectionAttribute(Class<V> type, Supplier<V> factory) {
         return outer.connectionAttribute(type, factory);
     }

@@ -42,7 +42,7 @@ record AddParticipantsHandlers(LocalTransactionService transactions) {
                         .addPartitions(
                                 request.v3AndBelowTransactionalId(),
                                 identity,
-                                ConnectionNumber.of(call),
+                                LegacyConnections.of(call),
                                 partitions,
                                 call.caller())
                         .thenApply(
@@ -103,7 +103,7 @@ record AddParticipantsHandlers(LocalTransactionService transactions) {
                         .addGroup(
                                 request.transactionalId(),
                                 identity,
-                                ConnectionNumber.of(call),
+                                LegacyConnections.of(call),
                                 request.groupId(),
                                 call.caller())
                         .thenApply(_ -> Errors.NONE)

@@ -31,7 +31,7 @@ record EndTxnHandler(LocalTransactionService transactions)
                         identity,
                         request.committed(),
                         acceptsNewEpoch,
-                        ConnectionNumber.of(call),
+                        LegacyConnections.of(call),
                         call.caller());
         if (acceptsNewEpoch && !request.committed()) {
             // These clients never initialize again, so this is their only way past an expired id.

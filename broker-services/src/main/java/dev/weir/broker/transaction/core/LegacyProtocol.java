@@ -16,14 +16,10 @@ import java.util.OptionalLong;
 /// Not thread-safe: used only on the coordinator thread.
 final class LegacyProtocol implements TransactionProtocol {
 
-    private static final long NO_CONNECTION = Long.MIN_VALUE;
-
     private final TransactionDecisions decisions;
     private final ParticipantSet participants;
     private final ShardContext context;
-
-    /// The connection on which a legacy client last made a request to this coordinator.
-    private long connection = NO_CONNECTION;
+    private final DelayedRequestFilter delayedRequests = new DelayedRequestFilter();
 
     /// The timeout of a transaction that is already open starts again.
     LegacyProtocol(
@@ -40,10 +36,10 @@ final class LegacyProtocol implements TransactionProtocol {
     public boolean tryAdd(TransactionEvent.AddParticipants add) {
         if (state().phase() == Phase.LEGACY_ABORTED) {
             context.respondProven(add.callId(), new TransactionResult.Aborted());
-        } else if (state().phase() == Phase.LEGACY_IDLE && add.connection() != connection) {
+        } else if (state().phase() == Phase.LEGACY_IDLE
+                && !delayedRequests.admit(add.connection())) {
             // A delayed request would open a transaction without a client. Its abort would then be
             // reported to a retry of the last commit.
-            connection = add.connection();
             context.respond(add.callId(), new TransactionResult.Retry());
         } else if (state().outcomes().isEmpty()) {
             addParticipants(add);
@@ -70,7 +66,7 @@ final class LegacyProtocol implements TransactionProtocol {
                             : context.memory().refusal(owner));
             return;
         }
-        connection = add.connection();
+        delayedRequests.onRequest(add.connection(), state().phase() == Phase.UNUSED);
         added.forEach(partition -> participants.register(partition, ParticipantRegistration.NONE));
         if (state().phase() != Phase.LEGACY_OPEN) {
             decisions.openLegacyTransaction();
@@ -96,10 +92,7 @@ final class LegacyProtocol implements TransactionProtocol {
             boolean isCommitted = end.isCommit() && mayReportCommit;
             context.respondProven(
                     end.callId(), new TransactionResult.Ended(isCommitted, state().identity()));
-        } else if (end.connection() != connection) {
-            // The request does not name its transaction, and may have been delayed on a connection
-            // that the client has abandoned. Only a live client repeats it.
-            connection = end.connection();
+        } else if (!delayedRequests.admit(end.connection())) {
             context.respond(end.callId(), new TransactionResult.Retry());
         } else if (isOpen) {
             decisions.endAsRequested(end, state().identity(), Phase.LEGACY_IDLE);

@@ -66,13 +66,12 @@ public sealed interface TransactionEvent {
     ///
     /// Results: `Done`, `Aborted`, `Fenced`, `UnknownProducer`, `Retry`, `Overloaded`.
     ///
-    /// @param connection identifies the connection on which the request reached this node
     /// @param participants partitions; for a group, its partition of `__consumer_offsets`
     record AddParticipants(
             long callId,
             String transactionalId,
             ProducerIdentity identity,
-            long connection,
+            ProducerConnection connection,
             List<TopicIdPartition> participants)
             implements Request {}
 
@@ -82,14 +81,14 @@ public sealed interface TransactionEvent {
     ///
     /// @param acceptsNewEpoch whether the response can carry the next identity. If not, an end
     ///   without any write since the initialization leaves the identity unchanged
-    /// @param connection as in [AddParticipants]; used only for legacy clients
+    /// @param connection used only for legacy clients
     record End(
             long callId,
             String transactionalId,
             ProducerIdentity identity,
             boolean isCommit,
             boolean acceptsNewEpoch,
-            long connection)
+            ProducerConnection connection)
             implements Request {}
 
     /// Aborts the open transaction without its application, which learns of it with its next

@@ -155,7 +155,9 @@ class TransactionOwnersTest {
                 IntStream.range(0, count)
                         .mapToObj(number -> new TopicIdPartition(new UUID(1, 2), number))
                         .toList();
-        return call(new TransactionEvent.AddParticipants(1, id, identity, 1, partitions));
+        return call(
+                new TransactionEvent.AddParticipants(
+                        1, id, identity, ProducerConnection.NONE, partitions));
     }
 
     private TransactionResult call(TransactionEvent event) {

@@ -39,6 +39,9 @@ final class TransactionProtocolFixture {
     final Leader first = new Leader(0);
     final Leader second = new Leader(1);
 
+    /// Whether the legacy client is known to repeat a refused request.
+    boolean canRetry = true;
+
     private final TransactionSettings settings;
     private final Map<Long, TransactionResult> responses = new HashMap<>();
     private TransactionShard shard;
@@ -166,7 +169,9 @@ final class TransactionProtocolFixture {
     }
 
     static LongFunction<TransactionEvent> endRequest(ProducerIdentity identity, boolean isCommit) {
-        return callId -> new TransactionEvent.End(callId, ID, identity, isCommit, true, 0);
+        return callId ->
+                new TransactionEvent.End(
+                        callId, ID, identity, isCommit, true, ProducerConnection.NONE);
     }
 
     ProducerIdentity init() {
@@ -182,14 +187,23 @@ final class TransactionProtocolFixture {
         return call(
                 callId ->
                         new TransactionEvent.AddParticipants(
-                                callId, ID, identity, connection, List.of(leader.partition)));
+                                callId,
+                                ID,
+                                identity,
+                                new ProducerConnection(connection, canRetry),
+                                List.of(leader.partition)));
     }
 
     TransactionResult endLegacy(ProducerIdentity identity, long connection, boolean isCommit) {
         return call(
                 callId ->
                         new TransactionEvent.End(
-                                callId, ID, identity, isCommit, false, connection));
+                                callId,
+                                ID,
+                                identity,
+                                isCommit,
+                                false,
+                                new ProducerConnection(connection, canRetry)));
     }
 
     TransactionSnapshot snapshot() {

@@ -18,6 +18,8 @@ import dev.weir.replica.core.TransactionRejection;
 import dev.weir.replica.core.TransactionalProducerIds;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
 import java.util.Optional;
@@ -326,15 +328,46 @@ class TransactionProtocolTest {
                 .containsOnly(entry("not added", TransactionRejection.NOT_OPEN));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void newCoordinatorRefusesTheFirstEndOnlyIfItsClientRetries(boolean canRetry) {
+        cluster.canRetry = canRetry;
+        var identity = cluster.init();
+        cluster.add(identity, 2, first);
+        cluster.failOver();
+        var committed = new TransactionResult.Ended(true, identity);
+
+        assertThat(cluster.endLegacy(identity, 1, true))
+                .isEqualTo(canRetry ? new TransactionResult.Retry() : committed);
+        assertThat(cluster.endLegacy(identity, 1, true)).isEqualTo(committed);
+    }
+
     @Test
-    void delayedLegacyEndDoesNotEndTheNextTransaction() {
+    void delayedRequestsDoNotMakeEachOtherSeemCurrent() {
+        var identity = cluster.init();
+        cluster.add(identity, 9, first);
+        first.produce(identity, "a");
+        cluster.endLegacy(identity, 1, true);
+        cluster.endLegacy(identity, 2, true);
+
+        cluster.failOver();
+        cluster.add(identity, 3, first);
+        cluster.endLegacy(identity, 4, true);
+        cluster.endLegacy(identity, 5, true);
+
+        assertThat(first.entries).containsExactly("a");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void delayedLegacyEndDoesNotEndTheNextTransaction(boolean canRetry) {
+        cluster.canRetry = canRetry;
         var identity = cluster.init();
         cluster.add(identity, 1, first);
         first.produce(identity, "a");
         // The commit on connection 1 is delayed, so the client repeats it on connection 2.
         assertThat(cluster.endLegacy(identity, 2, true))
-                .isInstanceOf(TransactionResult.Retry.class);
-        cluster.endLegacy(identity, 2, true);
+                .isEqualTo(new TransactionResult.Ended(true, identity));
         cluster.add(identity, 2, first);
         first.produce(identity, "b");
 
@@ -357,7 +390,6 @@ class TransactionProtocolTest {
 
         assertThat(cluster.endLegacy(identity, 3, true))
                 .isEqualTo(new TransactionResult.Ended(true, identity));
-        assertThat(cluster.add(identity, 3, first)).isInstanceOf(TransactionResult.Retry.class);
         assertThat(cluster.add(identity, 3, first)).isInstanceOf(TransactionResult.Done.class);
     }
 
