@@ -295,9 +295,9 @@ class KafkaTransactionRequestsTest {
         ok(producer.addPartition(0));
         producer.awaitState("CompleteAbort");
 
-        // librdkafka uses these versions, and treats the code as abortable.
         assertThat(List.of(producer.addPartition(0), producer.addOffsets(0), producer.commit(1)))
-                .containsOnly(Errors.UNKNOWN_PRODUCER_ID);
+                .containsOnly(Errors.INVALID_PRODUCER_EPOCH);
+        assertThat(producer.addPartition(3)).isEqualTo(Errors.UNKNOWN_PRODUCER_ID);
         assertThat(List.of(producer.addOffsets(3), producer.commit(3)))
                 .containsOnly(Errors.PRODUCER_FENCED);
         ok(producer.abort(1));

@@ -13,6 +13,9 @@ import java.util.UUID;
 /// ones leave a gap in the sequence numbers, and librdkafka aborts the transaction when it is told
 /// so. These batches therefore get the same retriable error.
 ///
+/// A batch that is refused after a timeout leaves a gap too, unless its client takes a new epoch.
+/// Repeating that error tells the application, as Kafka does, that it needs a new producer.
+///
 /// Thread-safe.
 final class TransactionalBatchErrors implements AutoCloseable {
 
@@ -27,7 +30,7 @@ final class TransactionalBatchErrors implements AutoCloseable {
 
     private record Refusal(int baseSequence, Errors error) {}
 
-    /// The first batch of each writer that was refused as retriable and has not been stored since.
+    /// The first batch of each writer that was refused in these ways and has not been stored since.
     private final LinkedHashMap<Writer, Refusal> refusals = new LinkedHashMap<>();
 
     /// Notes that a batch has been stored.
@@ -53,7 +56,8 @@ final class TransactionalBatchErrors implements AutoCloseable {
             return code;
         }
         refusals.remove(writer);
-        if (code.exception() instanceof RetriableException) {
+        if (code.exception() instanceof RetriableException
+                || code == Errors.INVALID_PRODUCER_EPOCH) {
             refusals.put(writer, new Refusal(baseSequence, code));
             if (refusals.size() > MAX_REFUSALS) {
                 refusals.pollFirstEntry();

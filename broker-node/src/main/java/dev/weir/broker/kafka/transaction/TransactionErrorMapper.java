@@ -20,6 +20,9 @@ public final class TransactionErrorMapper {
     /// The same for AddPartitionsToTxn, AddOffsetsToTxn and EndTxn (KIP-588).
     private static final int FIRST_WITH_PRODUCER_FENCED = 2;
 
+    /// The first version of AddPartitionsToTxn whose clients expect `UNKNOWN_PRODUCER_ID`.
+    private static final int FIRST_WITH_EPOCH_RECOVERY = 3;
+
     private TransactionErrorMapper() {}
 
     /// Returns the code for a failed FindCoordinator.
@@ -36,15 +39,13 @@ public final class TransactionErrorMapper {
         // The client aborts and initializes again (KIP-360). That also works if it believes that
         // its transaction is empty, and so sends no EndTxn.
         return error.reason() == ErrorReason.TRANSACTION_ABORTED
+                        && version >= FIRST_WITH_EPOCH_RECOVERY
                 ? Errors.UNKNOWN_PRODUCER_ID
                 : of(error, version >= FIRST_WITH_PRODUCER_FENCED);
     }
 
     static Errors ofAddOffsets(Throwable failure, short version) {
-        var error = toError(failure);
-        return error.reason() == ErrorReason.TRANSACTION_ABORTED
-                ? aborted(version)
-                : of(error, version >= FIRST_WITH_PRODUCER_FENCED);
+        return of(toError(failure), version >= FIRST_WITH_PRODUCER_FENCED);
     }
 
     static Errors ofEnd(Throwable failure, boolean isCommit, short version) {
@@ -60,12 +61,9 @@ public final class TransactionErrorMapper {
     /// Returns the code for continuing or committing a transaction that the coordinator has
     /// aborted.
     ///
-    /// Kafka Streams recovers only from being fenced. librdkafka uses the older versions, and can
-    /// abort and continue after the other code.
+    /// Kafka reports fencing, so that is the error that applications and Kafka Streams handle.
     static Errors aborted(short version) {
-        return version >= FIRST_WITH_PRODUCER_FENCED
-                ? Errors.PRODUCER_FENCED
-                : Errors.UNKNOWN_PRODUCER_ID;
+        return fenced(version >= FIRST_WITH_PRODUCER_FENCED);
     }
 
     static Errors ofAdmin(Throwable failure) {
@@ -86,7 +84,7 @@ public final class TransactionErrorMapper {
 
     private static Errors of(ApiError error, boolean knowsProducerFenced) {
         return switch (error.reason()) {
-            case PRODUCER_FENCED -> fenced(knowsProducerFenced);
+            case PRODUCER_FENCED, TRANSACTION_ABORTED -> fenced(knowsProducerFenced);
             // The only code that makes all clients stop instead of retrying.
             case FEATURE_LEVEL_TOO_LOW -> Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
             case NODE_OVERLOADED -> Errors.COORDINATOR_LOAD_IN_PROGRESS;

@@ -57,4 +57,12 @@ class TransactionalBatchErrorsTest {
         assertThat(errors.onRejected(WRITER, 0, Errors.INVALID_PRODUCER_ID_MAPPING, (short) 12))
                 .isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
     }
+
+    @Test
+    void gapBehindABatchOfATimedOutTransactionIsReportedAsFencing() {
+        var _ = reject(5, Errors.INVALID_PRODUCER_EPOCH);
+
+        assertThat(reject(6, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER))
+                .isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
+    }
 }
