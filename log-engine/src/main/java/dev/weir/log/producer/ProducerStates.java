@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
@@ -287,6 +288,15 @@ public final class ProducerStates {
     /// @param nowMs the wall-clock time
     public void expireDropped(long nowMs) {
         states.expireDropped(nowMs);
+    }
+
+    /// Returns the offset of the producer's last record, or of the marker that began its epoch if
+    /// it has written nothing since. Empty if the producer has no state.
+    public OptionalLong lastOffsetOf(long producerId) {
+        var state = states.get(producerId);
+        return state == null || state.isEmpty()
+                ? OptionalLong.empty()
+                : OptionalLong.of(state.lastOffset());
     }
 
     /// Returns whether the producer has a state, even an expired one.

@@ -4,6 +4,7 @@ package dev.weir.replica.core;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
@@ -28,6 +29,7 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     private final ReplicaContext context;
     private final ProduceProcessor produceProcessor;
     private final TransactionParticipant<ReplicaEvent.Produce> participant;
+    private final UncommittedMarkers markers;
 
     /// In the order of their end offsets.
     private final SequencedMap<AcknowledgementKey, PendingAcknowledgement> acknowledgements =
@@ -47,6 +49,7 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     PartitionTransactions(ReplicaContext context, ProduceProcessor produceProcessor) {
         this.context = context;
         this.produceProcessor = produceProcessor;
+        this.markers = new UncommittedMarkers(context);
         this.participant =
                 new TransactionParticipant<>(
                         context.log().partition(), context.committed().leaderEpoch(), this);
@@ -73,6 +76,7 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     /// Fails the waiting batches, and discards the state that the lost writes have created.
     void onAppendRejected(ProduceOutcome rejection) {
         rejectWaiting(rejection);
+        markers.clear();
         recover();
         backoffEndMs = context.nowMs() + APPEND_BACKOFF_MS;
     }
@@ -86,11 +90,23 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     void onMessage(TransactionMessage.ToParticipant message) {
         // A marker could not be committed now, and would keep an ELR member with a longer log from
         // taking over. The messages are repeated.
-        if (context.nowMs() < backoffEndMs || context.committed().isLeaderAloneWithElr()) {
+        if (context.nowMs() < backoffEndMs
+                || (context.committed().isLeaderAloneWithElr() && mayConcernRecords(message))) {
             return;
         }
         participant.onMessage(message, context.nowMs());
         isRecovering = isRecovering && participant.isRecovering();
+    }
+
+    /// Returns `false` for the outcomes of a producer that has nothing open here, unless this
+    /// leader may have lost the producer's records unnoticed.
+    private boolean mayConcernRecords(TransactionMessage.ToParticipant message) {
+        int committedEpoch =
+                context.log().epochs().epochAt(context.highWatermark().offset() - 1).orElse(0);
+        return context.comparisonWindow().isOpen()
+                || committedEpoch < context.committed().reopenedEpoch()
+                || !(message instanceof TransactionMessage.Outcomes outcomes)
+                || outcomes.runs().stream().anyMatch(run -> participant.isActive(run.producerId()));
     }
 
     void onTick() {
@@ -163,6 +179,7 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
                             next.producerId(), firstOffset));
         }
         long offset = context.ends().assign(1);
+        markers.add(next.producerId(), offset);
         if (isRecovering) {
             recoveryEndOffset = offset + 1;
         }
@@ -177,8 +194,11 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     }
 
     @Override
-    public void sendWhenCommitted(TransactionMessage.Acknowledgement message) {
-        if (acknowledgements.size() < MAX_PENDING_ACKNOWLEDGEMENTS) {
+    public void sendWhenCommitted(
+            TransactionMessage.Acknowledgement message, List<OutcomeRun> runs) {
+        if (runs.stream().noneMatch(run -> markers.mayContain(run.producerId()))) {
+            context.emit(new ReplicaEffect.SendToCoordinator(message));
+        } else if (acknowledgements.size() < MAX_PENDING_ACKNOWLEDGEMENTS) {
             acknowledgements.putIfAbsent(
                     new AcknowledgementKey(message.producerId(), message.sequence()),
                     new PendingAcknowledgement(message, context.ends().assigned()));

@@ -6,6 +6,7 @@ import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.OpenTransaction;
 
 import java.util.List;
+import java.util.OptionalLong;
 
 /// The read-only view of a partition's log that the replica state machine uses. Results reflect all
 /// appended batches, whether or not they are flushed.
@@ -21,6 +22,11 @@ public interface ReplicaLogView extends ProducerStateView {
     /// May evict idle producers to make that so.
     default boolean admitProducer(ReplicaEvent.Produce produce) {
         return true;
+    }
+
+    /// See [dev.weir.log.producer.ProducerStates#lastOffsetOf].
+    default OptionalLong lastOffsetOf(long producerId) {
+        return OptionalLong.empty();
     }
 
     /// Returns the first retained offset.

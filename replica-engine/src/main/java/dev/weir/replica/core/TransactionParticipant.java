@@ -51,9 +51,10 @@ public final class TransactionParticipant<W> {
         /// Sends a query. It need not wait for a commit.
         void send(TransactionMessage.Query query);
 
-        /// Sends an acknowledgement once everything that is stored now is committed, including the
-        /// records of earlier leaders.
-        void sendWhenCommitted(TransactionMessage.Acknowledgement acknowledgement);
+        /// Sends an acknowledgement, but not before the ends of all transactions of the producers
+        /// in `runs` are committed, including those that earlier leaders have stored.
+        void sendWhenCommitted(
+                TransactionMessage.Acknowledgement acknowledgement, List<OutcomeRun> runs);
     }
 
     private final TopicIdPartition partition;
@@ -137,7 +138,8 @@ public final class TransactionParticipant<W> {
                         outcomes.producerId(),
                         outcomes.runs().getLast().sequence(),
                         nextRegistration(),
-                        find(outcomes.producerId()) == null));
+                        find(outcomes.producerId()) == null),
+                outcomes.runs());
     }
 
     /// Asks the coordinator to abort a producer's open transaction, unless it is already decided.
@@ -172,6 +174,11 @@ public final class TransactionParticipant<W> {
     /// Returns whether a transaction is open or a write is waiting.
     public boolean isActive() {
         return !active.isEmpty();
+    }
+
+    /// Returns whether the producer has an open transaction or a waiting write.
+    boolean isActive(long producerId) {
+        return active.containsKey(producerId);
     }
 
     /// Returns whether the coordinator has yet to respond about a transaction that [#recover]

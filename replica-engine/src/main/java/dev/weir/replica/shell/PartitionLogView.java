@@ -12,6 +12,7 @@ import dev.weir.replica.core.ReplicaLogView;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.OptionalLong;
 
 /// Adapts a [PartitionLog] to the read-only [ReplicaLogView] interface that the replica state
 /// machine uses.
@@ -42,6 +43,11 @@ record PartitionLogView(PartitionLog log) implements ReplicaLogView {
     @Override
     public List<OpenTransaction> openTransactions() {
         return log.producers().openTransactions();
+    }
+
+    @Override
+    public OptionalLong lastOffsetOf(long producerId) {
+        return log.producers().lastOffsetOf(producerId);
     }
 
     @Override

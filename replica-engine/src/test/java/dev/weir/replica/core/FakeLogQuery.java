@@ -9,6 +9,7 @@ import dev.weir.log.producer.SequenceCheck;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /// A [ReplicaLogView] for tests that has a start offset, leader epochs and producer state, but no
@@ -29,6 +30,7 @@ final class FakeLogQuery implements ReplicaLogView {
     /// Is added to the last stable offset, to simulate a bug in the log.
     long stableOffsetError;
 
+    OptionalLong lastProducerOffset = OptionalLong.empty();
     List<OpenTransaction> openTransactions = List.of();
 
     LeaderEpochHistory epochs = LeaderEpochHistory.empty();
@@ -58,6 +60,11 @@ final class FakeLogQuery implements ReplicaLogView {
     @Override
     public List<OpenTransaction> openTransactions() {
         return openTransactions;
+    }
+
+    @Override
+    public OptionalLong lastOffsetOf(long producerId) {
+        return lastProducerOffset;
     }
 
     @Override

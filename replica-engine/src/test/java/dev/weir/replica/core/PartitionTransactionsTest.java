@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.log.producer.OpenTransaction;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.List;
 import java.util.Optional;
@@ -49,8 +51,12 @@ class PartitionTransactionsTest {
                 PartitionConfig.DEFAULT);
 
         respondWithCommit();
+        replica.tick(LogComparisonWindow.TIMEOUT_MS);
+        respondWithCommit();
+        commit(1);
 
         assertThat(replica.take(ReplicaEffect.AppendMarker.class)).isEmpty();
+        assertThat(sent()).isEmpty();
     }
 
     private void respondWithCommit() {
@@ -229,8 +235,12 @@ class PartitionTransactionsTest {
     @Test
     void limitsAcknowledgementsThatWaitForACommit() {
         lead();
-        replica.produce("plain", ReplicaHarness.plain(1), Acks.ALL);
-        for (int sequence = 1; sequence <= 10_001; sequence++) {
+        write("a", 0);
+        grant();
+        commit(1);
+        appendMarker();
+
+        for (int sequence = 2; sequence <= 10_001; sequence++) {
             commit(sequence);
         }
 
@@ -267,5 +277,61 @@ class PartitionTransactionsTest {
         respond(new TransactionMessage.Denial(TransactionRejection.EPOCH_ENDED, isCommitted));
         assertThat(replica.take(ReplicaEffect.AppendMarker.class)).hasSize(1);
         return replica.take(ReplicaEffect.ReportAbortAfterUncleanElection.class);
+    }
+
+    @Test
+    void acknowledgementDoesNotWaitForTheRecordsOfOtherProducers() {
+        lead();
+        write("a", 0);
+        grant();
+        commit(1);
+        appendMarker();
+        replica.flush();
+        assertThat(sent()).hasSize(1);
+        replica.produce("uncommitted", ReplicaHarness.plain(1), Acks.ALL);
+
+        commit(2);
+
+        assertThat(sent()).hasExactlyElementsOfTypes(TransactionMessage.Acknowledgement.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1", "1, 0"})
+    void leaderBelowTheMinimumIsrAcknowledgesUnlessItMayHaveLostRecords(
+            int reopenedEpoch, int acknowledgementCount) {
+        var replicas = List.of(ReplicaHarness.NODE, ReplicaHarness.OTHER);
+        var alone =
+                ReplicaHarness.assignment(
+                        ReplicaHarness.NODE, 1, 1, replicas, List.of(ReplicaHarness.NODE));
+        replica.image(
+                AssignmentBuilder.from(alone)
+                        .elr(List.of(ReplicaHarness.OTHER))
+                        .reopenedEpoch(reopenedEpoch)
+                        .build(),
+                PartitionConfig.DEFAULT);
+        commit(1);
+        assertThat(sent()).isEmpty();
+
+        replica.tick(LogComparisonWindow.TIMEOUT_MS);
+        commit(1);
+
+        assertThat(sent()).hasSize(acknowledgementCount);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-1, 0", "0, 1", "1, 0"})
+    void newLeaderWaitsForUncommittedRecordsThatMayBeTheProducersMarker(
+            long markerOffset, int acknowledgementCount) {
+        lead();
+        replica.produce("committed", ReplicaHarness.plain(1), Acks.ALL);
+        replica.flush();
+        replica.produce("uncommitted", ReplicaHarness.plain(1), Acks.ALL);
+        replica.log.lastProducerOffset =
+                markerOffset < 0 ? OptionalLong.empty() : OptionalLong.of(markerOffset);
+        replica.image(ReplicaHarness.alone(2), PartitionConfig.DEFAULT);
+
+        commit(1);
+
+        assertThat(sent()).hasSize(acknowledgementCount);
     }
 }

@@ -59,7 +59,8 @@ class TransactionParticipantTest {
         }
 
         @Override
-        public void sendWhenCommitted(TransactionMessage.Acknowledgement acknowledgement) {
+        public void sendWhenCommitted(
+                TransactionMessage.Acknowledgement acknowledgement, List<OutcomeRun> runs) {
             acknowledgements.add(acknowledgement);
         }
     }

@@ -6,6 +6,7 @@ import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.replica.core.OutcomeRun;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionParticipant;
@@ -260,7 +261,8 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
     }
 
     @Override
-    public void sendWhenCommitted(TransactionMessage.Acknowledgement acknowledgement) {
+    public void sendWhenCommitted(
+            TransactionMessage.Acknowledgement acknowledgement, List<OutcomeRun> runs) {
         groups.result().addEffect(new GroupEffect.SendMessage(acknowledgement));
     }
 }

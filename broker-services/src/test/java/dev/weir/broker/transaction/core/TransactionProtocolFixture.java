@@ -8,6 +8,7 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
+import dev.weir.replica.core.OutcomeRun;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionParticipant;
@@ -107,7 +108,8 @@ final class TransactionProtocolFixture {
         }
 
         @Override
-        public void sendWhenCommitted(TransactionMessage.Acknowledgement acknowledgement) {
+        public void sendWhenCommitted(
+                TransactionMessage.Acknowledgement acknowledgement, List<OutcomeRun> runs) {
             network.add(acknowledgement);
         }
     }

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.core;
+
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+
+/// Tracks which producers may have a transaction marker above a leader's high watermark. The others
+/// need not wait for the high watermark, which may be stuck at the records of other applications.
+///
+/// Not thread-safe: owned by the replica's state machine.
+final class UncommittedMarkers {
+
+    private final ReplicaContext context;
+
+    /// The offset of each producer's last marker, in ascending order.
+    private final SequencedMap<Long, Long> offsets = new LinkedHashMap<>();
+
+    /// The exclusive end of the part of the log whose markers are not tracked.
+    private long untrackedEndOffset;
+
+    /// Must be called before the leader writes its first marker.
+    UncommittedMarkers(ReplicaContext context) {
+        this.context = context;
+        var log = context.log();
+        this.untrackedEndOffset =
+                log.latestEpoch() == context.committed().leaderEpoch()
+                        ? log.epochs().entries().getLast().startOffset()
+                        : context.ends().appended();
+    }
+
+    void add(long producerId, long offset) {
+        while (!offsets.isEmpty()
+                && offsets.firstEntry().getValue() < context.highWatermark().offset()) {
+            offsets.pollFirstEntry();
+        }
+        offsets.putLast(producerId, offset);
+    }
+
+    /// Forgets the tracked markers, because some of them may not have been appended.
+    void clear() {
+        offsets.clear();
+        untrackedEndOffset = context.ends().appended();
+    }
+
+    /// Returns `false` if all markers of the producer are known to be committed.
+    boolean mayContain(long producerId) {
+        long highWatermark = context.highWatermark().offset();
+        if (offsets.getOrDefault(producerId, -1L) >= highWatermark) {
+            return true;
+        }
+        var log = context.log();
+        return untrackedEndOffset > highWatermark
+                && log.lastOffsetOf(producerId).orElse(Long.MAX_VALUE)
+                        >= log.lastStableOffset(highWatermark);
+    }
+}
