@@ -314,7 +314,8 @@ public final class BrokerNode implements AutoCloseable {
                 DataDirectories.open(
                         ComponentConfigs.dataDirectory(config),
                         config.extraDataDirs(),
-                        new DirectoryDependencies(ports, requests::directoryFailed),
+                        new DirectoryDependencies(ports, requests::directoryFailed)
+                                .withTimeoutExtension(PauseDetector.instance()::timeoutExtensionMs),
                         opener);
         shutdown.add(Component.DATA, data::close);
         directories = data;

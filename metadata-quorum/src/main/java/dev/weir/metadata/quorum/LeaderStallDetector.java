@@ -45,6 +45,7 @@ final class LeaderStallDetector {
     private static final long NEVER = Long.MIN_VALUE;
 
     private long timeoutMs = MIN_TIMEOUT_MS;
+    private long pauseExtensionMs;
     private long leaderSinceMs = NEVER;
     private long waitingSinceMs = NEVER;
     private long doneIndexAtWaitStart;
@@ -76,6 +77,13 @@ final class LeaderStallDetector {
             boolean isWaitingForFollowers,
             long workAgeMs,
             long toleratedMs) {}
+
+    /// Gives entries [#SLOW_FACTOR] times the extension for this process's repeated pauses. An
+    /// entry passes through several nodes, and an election among overloaded voters takes longer
+    /// still.
+    void setPauseExtensionMs(long extensionMs) {
+        pauseExtensionMs = extensionMs;
+    }
 
     /// Records that this node is not the leader, or that no other voter could replace it.
     void onNotLeader() {
@@ -118,11 +126,12 @@ final class LeaderStallDetector {
 
     /// The wait for the followers does not count towards this node's time to apply the entry.
     private boolean isEntryOverdue(Sample sample, long limitMs, long nowMs) {
+        long extensionMs = SLOW_FACTOR * pauseExtensionMs;
         if (sample.isWaitingForFollowers) {
             followerWaitSeenMs = nowMs;
-            return nowMs - waitingSinceMs >= Math.max(limitMs, FOLLOWER_TIMEOUT_MS);
+            return nowMs - waitingSinceMs >= Math.max(limitMs, FOLLOWER_TIMEOUT_MS) + extensionMs;
         }
-        return nowMs - Math.max(waitingSinceMs, followerWaitSeenMs) >= limitMs;
+        return nowMs - Math.max(waitingSinceMs, followerWaitSeenMs) >= limitMs + extensionMs;
     }
 
     /// Returns whether this node was the leader at the last check.

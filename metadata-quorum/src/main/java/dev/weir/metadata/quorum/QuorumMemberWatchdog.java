@@ -157,6 +157,7 @@ final class QuorumMemberWatchdog implements AutoCloseable {
                     Math.max(
                             toleratedWorkMs.getAsLong(),
                             LeaderStallDetector.MIN_TIMEOUT_MS + pauses.timeoutExtensionMs());
+            stallDetector.setPauseExtensionMs(pauses.timeoutExtensionMs());
             var stall = log.checkForStall(stallDetector, ageMs, toleratedMs, nowMs);
             if (stall.isPresent()) {
                 // Resign before logging, because blocked log output may be the cause of the stall.

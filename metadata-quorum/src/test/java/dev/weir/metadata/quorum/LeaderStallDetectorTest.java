@@ -132,4 +132,13 @@ class LeaderStallDetectorTest {
         assertThat(checkStalled(9, 10, 0)).isFalse();
         assertThat(checkStalled(9, 10, MIN_TIMEOUT_MS)).isTrue();
     }
+
+    @Test
+    void repeatedPausesGiveAnEntryMoreTime() {
+        detector.setPauseExtensionMs(1_000);
+
+        assertThat(checkStalled(9, 10, 0)).isFalse();
+        assertThat(checkStalled(9, 10, MIN_TIMEOUT_MS + 3_999)).isFalse();
+        assertThat(checkStalled(9, 10, 1)).isTrue();
+    }
 }

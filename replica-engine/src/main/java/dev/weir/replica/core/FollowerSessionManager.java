@@ -36,6 +36,13 @@ final class FollowerSessionManager {
     /// tick every 50 to 500 ms.
     static final long PAUSE_MS = 2_000;
 
+    /// The lag time grows by this multiple of the node's timeout extension, up to
+    /// [#SLOW_TRANSFER_LAG_FACTOR] times its value. An ISR change adds to an overload.
+    static final int LAG_EXTENSION_FACTOR = 8;
+
+    /// From this timeout extension on, the ISR shrinks only if records are waiting for a follower.
+    static final long OVERLOAD_EXTENSION_MS = 500;
+
     private final ReplicaContext context;
     private final int leaderEpoch;
     private final TreeMap<Integer, FollowerSession> followers = new TreeMap<>();
@@ -404,13 +411,25 @@ final class FollowerSessionManager {
     boolean mustLeaveIsr(int nodeId) {
         var follower = followers.get(nodeId);
         return (follower != null && follower.isOutdated())
-                || (context.nowMs() >= graceUntilMs && isLagging(nodeId));
+                || (context.nowMs() >= graceUntilMs && !isIdleAndOverloaded() && isLagging(nodeId));
     }
 
-    /// Returns the lag time, or three times the lag of the leader's own disk if that is longer.
-    /// Removing a follower that is no slower than its leader would not speed up any write.
+    /// Followers that are slow to open their sessions count as lagging. Removing them from the ISRs
+    /// of many idle partitions would help no write, and delay the sessions further.
+    private boolean isIdleAndOverloaded() {
+        return context.timeoutExtensionMs() >= OVERLOAD_EXTENSION_MS
+                && context.highWatermark().offset() == context.ends().appended();
+    }
+
+    /// Returns the extended lag time, or three times the lag of the leader's own disk if that is
+    /// longer. Removing a follower that is no slower than its leader would not speed up any write.
     private long toleratedLagMs() {
-        long maxMs = context.limits().lagTimeMaxMs();
+        long configuredMs = context.limits().lagTimeMaxMs();
+        long extendedMs = configuredMs + LAG_EXTENSION_FACTOR * context.timeoutExtensionMs();
+        long maxMs =
+                Math.max(
+                        configuredMs,
+                        Math.min(extendedMs, SLOW_TRANSFER_LAG_FACTOR * configuredMs));
         if (context.durability() != Durability.FSYNC) {
             return maxMs;
         }

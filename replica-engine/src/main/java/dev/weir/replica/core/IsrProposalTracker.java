@@ -22,6 +22,10 @@ final class IsrProposalTracker {
     /// How long to wait for a response before resending the proposal.
     static final long RETRY_MS = 500;
 
+    /// On an overloaded node, each retry waits longer by this multiple of the timeout extension.
+    /// The retries of many partitions would otherwise keep the controller from responding to any.
+    static final int EXTENSION_FACTOR = 2;
+
     private final ReplicaContext context;
 
     /// The proposal that is resent until the partition epoch increases.
@@ -110,7 +114,7 @@ final class IsrProposalTracker {
     }
 
     void onTick() {
-        if (context.nowMs() >= sendAtMs) {
+        if (context.nowMs() >= sendAtMs + EXTENSION_FACTOR * context.timeoutExtensionMs()) {
             send();
         }
     }

@@ -29,6 +29,8 @@ final class ReplicaContext {
     /// Whether the running reset removes only records that the leader has.
     private boolean isRecopying;
 
+    private long timeoutExtensionMs;
+
     ReplicaContext(
             ReplicaIdentity identity,
             RecoveredLogState state,
@@ -87,6 +89,15 @@ final class ReplicaContext {
 
     ReplicaLimits limits() {
         return limits;
+    }
+
+    /// Returns [ReplicaEvent.Tick#timeoutExtensionMs] of the last tick.
+    long timeoutExtensionMs() {
+        return timeoutExtensionMs;
+    }
+
+    void setTimeoutExtensionMs(long extensionMs) {
+        timeoutExtensionMs = extensionMs;
     }
 
     LogEndOffsets ends() {

@@ -128,7 +128,15 @@ public sealed interface ReplicaEvent {
     record UnparkFetch(FetchTicket ticket) implements ReplicaEvent {}
 
     /// A timer tick, delivered about every 50 ms while [ReplicaStateSnapshot#wantsTicks] is `true`.
-    record Tick() implements ReplicaEvent {}
+    ///
+    /// @param timeoutExtensionMs see [dev.weir.replica.Clocks#timeoutExtensionMs]
+    record Tick(long timeoutExtensionMs) implements ReplicaEvent {
+
+        /// Creates a tick on a healthy machine.
+        public Tick() {
+            this(0);
+        }
+    }
 
     /// The log or its directory failed, or an invariant was violated.
     ///

@@ -106,7 +106,7 @@ public final class ReplicaStateMachine {
             case ReplicaEvent.FlushRejected(var outcome) -> flushRejection = outcome;
             case ReplicaEvent.ParkFetch park -> onPark(park);
             case ReplicaEvent.UnparkFetch(FetchTicket ticket) -> delayedFetches.unpark(ticket);
-            case ReplicaEvent.Tick _ -> onTick();
+            case ReplicaEvent.Tick tick -> onTick(tick);
             case ReplicaEvent.Failed failed -> onFailed(failed, unfinished);
             case ReplicaEvent.Drain _ -> onDrain();
             case ReplicaEvent.Close _ -> onClose();
@@ -590,7 +590,8 @@ public final class ReplicaStateMachine {
 
     // ---- ticks, failure and shutdown
 
-    private void onTick() {
+    private void onTick(ReplicaEvent.Tick tick) {
+        context.setTimeoutExtensionMs(tick.timeoutExtensionMs());
         produceProcessor.onTick();
         if (transactions != null) {
             transactions.onTick();

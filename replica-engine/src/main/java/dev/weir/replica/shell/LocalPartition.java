@@ -454,7 +454,7 @@ public final class LocalPartition implements Partition {
     /// second, because ticks enforce deadlines and flush topics with durability `replicated`.
     public void tick() {
         if (processor.tryScheduleTick()) {
-            mailbox.post(new PartitionMailboxMessage.Step(new ReplicaEvent.Tick()));
+            mailbox.post(tickMessage());
         }
     }
 
@@ -466,8 +466,13 @@ public final class LocalPartition implements Partition {
     /// Like [#tick], but may process the tick on the calling thread.
     public void tickInline() {
         if (processor.tryScheduleTick()) {
-            mailbox.postInline(new PartitionMailboxMessage.Step(new ReplicaEvent.Tick()));
+            mailbox.postInline(tickMessage());
         }
+    }
+
+    private PartitionMailboxMessage tickMessage() {
+        return new PartitionMailboxMessage.Step(
+                new ReplicaEvent.Tick(services.clocks().timeoutExtensionMs().getAsLong()));
     }
 
     /// Queues a run of retention and compaction. Must be called periodically.

@@ -109,7 +109,8 @@ public final class DataDirectories implements AutoCloseable {
                         new DirectoryDependencies(
                                 ports.partitions(),
                                 ports.onFailed(),
-                                partitionDirectories::containsKey),
+                                partitionDirectories::containsKey,
+                                ports.timeoutExtensionMs()),
                         UUID.randomUUID());
         var directories = new ArrayList<>(List.of(main));
         try {
@@ -125,7 +126,8 @@ public final class DataDirectories implements AutoCloseable {
                             new DirectoryDependencies(
                                     ports.partitions(),
                                     onFailed,
-                                    partitionDirectories::containsKey),
+                                    partitionDirectories::containsKey,
+                                    ports.timeoutExtensionMs()),
                             opener,
                             known,
                             main);

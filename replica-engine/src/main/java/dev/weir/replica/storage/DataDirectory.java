@@ -203,7 +203,10 @@ public final class DataDirectory implements AutoCloseable {
                         ports.partitions(),
                         this::onLogFailure,
                         committedTruncations::increment,
-                        environment.clocks().withExpiryGuard(clock::mayExpire),
+                        environment
+                                .clocks()
+                                .withExpiryGuard(clock::mayExpire)
+                                .withTimeoutExtension(ports.timeoutExtensionMs()),
                         ReplicaLimits.DEFAULT.withLagTime(config.replicaLagTimeMaxMs()),
                         PartitionContext.MAILBOX_CAPACITY,
                         config.maxBatchBytes());

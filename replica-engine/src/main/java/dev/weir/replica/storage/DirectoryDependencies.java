@@ -6,6 +6,7 @@ import dev.weir.replica.PartitionDependencies;
 
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /// The outbound dependencies of a data directory: the connections that its partitions use, and
@@ -16,10 +17,12 @@ import java.util.function.Predicate;
 ///   recorded in the metadata. May be called on any thread; must not block
 /// @param inOtherDirectory tests whether the node's replica of a partition is in a different
 ///   directory; files of such a partition in this directory are never deleted
+/// @param timeoutExtensionMs see [dev.weir.replica.Clocks#timeoutExtensionMs]
 public record DirectoryDependencies(
         PartitionDependencies partitions,
         Consumer<UUID> onFailed,
-        Predicate<TopicIdPartition> inOtherDirectory) {
+        Predicate<TopicIdPartition> inOtherDirectory,
+        LongSupplier timeoutExtensionMs) {
 
     /// Ports without connections, sufficient for partitions with one replica.
     public static final DirectoryDependencies NONE =
@@ -27,6 +30,11 @@ public record DirectoryDependencies(
 
     /// Creates the ports of a node's only directory.
     public DirectoryDependencies(PartitionDependencies partitions, Consumer<UUID> onFailed) {
-        this(partitions, onFailed, _ -> false);
+        this(partitions, onFailed, _ -> false, () -> 0);
+    }
+
+    /// Returns the same ports with another [#timeoutExtensionMs].
+    public DirectoryDependencies withTimeoutExtension(LongSupplier extensionMs) {
+        return new DirectoryDependencies(partitions, onFailed, inOtherDirectory, extensionMs);
     }
 }

@@ -582,4 +582,44 @@ class IsrProposalTrackerTest {
 
         assertThat(proposal().isr()).containsExactly(member(NODE), member(OTHER));
     }
+
+    @Test
+    void overloadedLeaderRepeatsAProposalLessOften() {
+        leader.timeoutExtensionMs = 2_000;
+        var proposal = proposeExpansion();
+
+        leader.tick(4_499);
+        assertThat(proposals()).isEmpty();
+
+        leader.tick(1);
+        assertThat(proposals()).containsExactly(proposal);
+    }
+
+    @Test
+    void overloadedLeaderToleratesAtMostThreeTimesTheLag() {
+        leader.timeoutExtensionMs = 8_000;
+        image(1, ALL);
+        syncFollower(3, 0);
+        writeWithoutJoiningFollower();
+
+        leader.tick(3 * LAG_MS);
+        assertThat(proposals()).isEmpty();
+
+        leader.tick(1);
+        assertThat(proposal().isr()).containsExactly(member(NODE), member(3));
+    }
+
+    @Test
+    void isrOfAnIdlePartitionShrinksOnlyAfterTheOverload() {
+        leader.timeoutExtensionMs = FollowerSessionManager.OVERLOAD_EXTENSION_MS;
+        image(1, ALL);
+        syncFollower(3, 0);
+
+        leader.tick(10 * LAG_MS);
+        assertThat(proposals()).isEmpty();
+
+        leader.timeoutExtensionMs = 0;
+        leader.tick(1);
+        assertThat(proposal().isr()).containsExactly(member(NODE), member(3));
+    }
 }

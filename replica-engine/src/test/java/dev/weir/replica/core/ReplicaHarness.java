@@ -36,6 +36,7 @@ final class ReplicaHarness {
 
     boolean holdAppends;
     boolean flushRequested;
+    long timeoutExtensionMs;
     long nowMs = 1_000;
     long wallMs = WALL_MS;
 
@@ -188,7 +189,7 @@ final class ReplicaHarness {
         do {
             // The replica would treat a longer gap between ticks as a process pause.
             nowMs = Math.min(endMs, nowMs + FollowerSessionManager.PAUSE_MS);
-            step(new ReplicaEvent.Tick());
+            step(new ReplicaEvent.Tick(timeoutExtensionMs));
         } while (nowMs < endMs);
     }
 

@@ -84,7 +84,8 @@ public final class PartitionFixture {
                         PartitionDependencies.NONE,
                         failures::add,
                         () -> {},
-                        new Clocks(() -> nowNs, () -> wallMs, () -> isClockReliable),
+                        new Clocks(() -> nowNs, () -> wallMs)
+                                .withExpiryGuard(() -> isClockReliable),
                         ReplicaLimits.DEFAULT,
                         PartitionContext.MAILBOX_CAPACITY,
                         1 << 20);
