@@ -254,12 +254,12 @@ enum AllowedDifference {
                 && d.weirFails(Errors.INVALID_CONFIG);
     }
 
-    /// Weir returned some batches, and only later ones are missing.
+    /// Weir returned at least 64 KiB, measured as JSON, and only later batches are missing.
     private static boolean isShortFetch(ResponseDifference d) {
         var returned = d.weirParent().path("records");
         return d.path().equals("responses.partitions.records")
                 && d.weir().isMissingNode()
-                && !returned.isEmpty()
+                && returned.toString().length() >= 64 * 1024
                 && returned.valueStream()
                         .allMatch(
                                 batch ->

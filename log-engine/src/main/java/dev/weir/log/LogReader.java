@@ -51,13 +51,10 @@ final class LogReader {
                 return Optional.empty();
             }
             try {
-                var recent = SegmentReader.readRecent(context, segment, request);
-                if (recent.isEmpty() && !mayBlock) {
+                var slice = SegmentReader.read(context, segment, request, mayBlock).orElse(null);
+                if (slice == null) {
                     return Optional.of(new ReadResult.WouldBlock());
                 }
-                var slice =
-                        recent.orElseGet(
-                                () -> SegmentReader.readChannel(context, segment, request));
                 if (slice.sizeBytes() > 0) {
                     return Optional.of(new ReadResult.Batches(slice));
                 }

@@ -56,13 +56,93 @@ public final class SegmentReader {
 
     private record Extent(int position, int bytes, long baseOffset, long nextOffset) {}
 
+    /// Reads batches. A small read continues from settled data into more recent data.
+    ///
+    /// @param mayBlock whether the calling thread may block on disk I/O
+    /// @return empty if it would have to; an empty slice if there are no batches between the offset
+    ///   and the limit
+    /// @throws LogException.CorruptLogException if the first batch is corrupt
+    public static Optional<LogSlice> read(
+            SegmentContext context, LogSegment segment, Request request, boolean mayBlock) {
+        var settledBefore = segment.settledIndex();
+        var result = readPart(context, segment, request, mayBlock);
+        var first = result.orElse(null);
+        if (first == null
+                || first.sizeBytes() == 0
+                || first.nextOffset() >= segment.endOffset()
+                || !isShort(first.sizeBytes(), first.nextOffset(), request)
+                || !(endsAt(first, settledBefore) || endsAt(first, segment.settledIndex()))) {
+            return result;
+        }
+        var rest =
+                new Request(
+                        first.nextOffset(),
+                        request.maxBytes() - first.sizeBytes(),
+                        request.endOffsetLimit());
+        try {
+            return readPart(context, segment, rest, mayBlock)
+                    .map(second -> join(context, first, second, rest.maxBytes()));
+        } catch (LogException.CorruptLogException _) {
+            // The next read starts at the corrupt batch, and reports it.
+            first.retain();
+            return result;
+        } finally {
+            first.release();
+        }
+    }
+
+    private static Optional<LogSlice> readPart(
+            SegmentContext context, LogSegment segment, Request request, boolean mayBlock) {
+        var recent = readRecent(context, segment, request);
+        return recent.isEmpty() && mayBlock
+                ? Optional.of(readChannel(context, segment, request))
+                : recent;
+    }
+
+    /// Returns whether a result is small although the request allows more.
+    private static boolean isShort(int bytes, long nextOffset, Request request) {
+        return bytes < Math.min(MIN_COPY_BYTES, request.maxBytes())
+                && nextOffset < request.endOffsetLimit();
+    }
+
+    private static boolean endsAt(LogSlice slice, LogSegment.@Nullable IndexSnapshot settled) {
+        return settled != null && settled.end().offset() == slice.nextOffset();
+    }
+
+    /// Returns a copy of both slices, or a new reference to `first` if `second` is empty or too
+    /// large. Releases `second`.
+    private static LogSlice join(
+            SegmentContext context, LogSlice first, LogSlice second, int maxSecondBytes) {
+        try {
+            if (second.sizeBytes() > 0 && second.sizeBytes() <= maxSecondBytes) {
+                var buffer = context.buffers().acquire(first.sizeBytes() + second.sizeBytes());
+                try {
+                    buffer.put(first.buffer()).put(second.buffer()).flip();
+                    return new BufferLogSlice(
+                            buffer.slice().asReadOnlyBuffer(),
+                            buffer.capacity(),
+                            first.baseOffset(),
+                            second.nextOffset(),
+                            () -> context.buffers().release(buffer));
+                } catch (InternalError _) {
+                    // A mapped page is unreadable, which is left to the read that starts there.
+                    context.buffers().release(buffer);
+                }
+            }
+            first.retain();
+            return first;
+        } finally {
+            second.release();
+        }
+    }
+
     /// Reads from a segment that is mapped, or from the end of an active one. Such data was
     /// recently written by this process and is normally in the page cache, so this rarely blocks on
     /// disk I/O.
     ///
     /// @return empty if the data or its index is not in memory, or the segment is corrupt; an empty
     ///   slice if there are no batches between the offset and the limit
-    public static Optional<LogSlice> readRecent(
+    private static Optional<LogSlice> readRecent(
             SegmentContext context, LogSegment segment, Request request) {
         if (segment.isCorrupt()) {
             // Touching an unreadable page of a mapping raises SIGBUS.
@@ -117,6 +197,11 @@ public final class SegmentReader {
             var mappedEnd = mapped == null ? end : mapped.position();
             var headers = BatchHeaderReader.mapped(segment.path(), region);
             var extent = findExtent(headers, segment.index().view(), mappedEnd, request);
+            if (mapped != null
+                    && extent.position() + extent.bytes() == mappedEnd
+                    && isShort(extent.bytes(), extent.nextOffset(), request)) {
+                return Optional.empty();
+            }
             if (extent.bytes() == 0) {
                 return Optional.of(BufferLogSlice.empty(request.offset()));
             }
@@ -170,7 +255,7 @@ public final class SegmentReader {
     ///
     /// @return an empty slice if there are no batches between the offset and the limit
     /// @throws LogException.CorruptLogException if the first batch is corrupt
-    public static LogSlice readChannel(
+    private static LogSlice readChannel(
             SegmentContext context, LogSegment segment, Request request) {
         if (settledIndexAt(segment, request.offset()) != null) {
             try (var headers =
