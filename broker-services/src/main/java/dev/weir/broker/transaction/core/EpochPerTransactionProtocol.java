@@ -49,12 +49,15 @@ record EpochPerTransactionProtocol(TransactionDecisions decisions, ShardContext 
     }
 
     @Override
-    public OptionalLong beginGrant() {
+    public OptionalLong beginGrant(TransactionMessage.Query query) {
         if (decisions.state().phase() == Phase.UNUSED) {
             decisions.save(decisions.state().withPhase(Phase.EPOCH_PER_TRANSACTION));
         }
         // No participant keeps the timeout if the write is refused or its topic is deleted.
         decisions.restartTimeout();
+        if (query.isOpen()) {
+            decisions.onAgeReported(query.openMs());
+        }
         return OptionalLong.empty();
     }
 }

@@ -123,7 +123,7 @@ final class LegacyProtocol implements TransactionProtocol {
     }
 
     @Override
-    public OptionalLong beginGrant() {
+    public OptionalLong beginGrant(TransactionMessage.Query query) {
         return OptionalLong.of(state().decisionCount() + 1);
     }
 

@@ -37,6 +37,9 @@ final class TransactionDecisions {
     private long timeoutAtMs = NEVER;
     private long idleWriteAtMs = NEVER;
 
+    /// The earliest timeout that follows from the participants' reports of the open transaction.
+    private long reportedTimeoutAtMs = NEVER;
+
     TransactionDecisions(
             TransactionState state, ParticipantSet participants, ShardContext context) {
         this.state = state;
@@ -60,6 +63,16 @@ final class TransactionDecisions {
 
     void restartTimeout() {
         timeoutAtMs = nowMs() + state.instance().timeoutMs();
+    }
+
+    /// Records for how long a participant has had the transaction open.
+    void onAgeReported(long openMs) {
+        reportedTimeoutAtMs =
+                Math.min(reportedTimeoutAtMs, nowMs() - openMs + state.instance().timeoutMs());
+    }
+
+    boolean hasReportedAgeTimedOut() {
+        return reportedTimeoutAtMs <= nowMs();
     }
 
     boolean hasTimedOut() {
@@ -116,6 +129,7 @@ final class TransactionDecisions {
     void saveDecision(TransactionState decided) {
         openSinceMs = OptionalLong.empty();
         timeoutAtMs = NEVER;
+        reportedTimeoutAtMs = NEVER;
         save(decided.withOutcomes(decided.outcomesAfter(participants.minAcknowledgedSequence())));
         sendOutcomes();
     }

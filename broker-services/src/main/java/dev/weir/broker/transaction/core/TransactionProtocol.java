@@ -30,5 +30,5 @@ sealed interface TransactionProtocol permits EpochPerTransactionProtocol, Legacy
     /// Prepares a grant.
     ///
     /// @return the sequence number of the decision that ends the grant, or empty if its epoch does
-    OptionalLong beginGrant();
+    OptionalLong beginGrant(TransactionMessage.Query query);
 }

@@ -265,8 +265,7 @@ final class TransactionalIdCoordinator {
             context.deny(query, TransactionRejection.UNKNOWN_PRODUCER, false);
         } else if (rejection.isPresent()) {
             context.deny(query, rejection.get(), decisions.isCommitted(query));
-        } else if (query.requestsAbort()
-                && participants.hasRegistration(partition, query.registration())) {
+        } else if (showsTimeout(query)) {
             protocol().abort(DecisionCause.TIMED_OUT);
         } else if (query.isOpen()
                 || participants.contains(partition)
@@ -277,8 +276,16 @@ final class TransactionalIdCoordinator {
         }
     }
 
+    /// A participant registers and starts its timeout again after each election and rejected write,
+    /// which a full disk can cause without end. Its earlier reports then decide.
+    private boolean showsTimeout(TransactionMessage.Query query) {
+        return participants.hasRegistration(query.participant(), query.registration())
+                ? query.requestsAbort()
+                : decisions.hasReportedAgeTimedOut();
+    }
+
     private void grant(TransactionMessage.Query query) {
-        var legacySequence = protocol().beginGrant();
+        var legacySequence = protocol().beginGrant(query);
         if (!participants.hasRegistration(query.participant(), query.registration())) {
             participants.register(query.participant(), query.registration());
             context.proveLeadership();

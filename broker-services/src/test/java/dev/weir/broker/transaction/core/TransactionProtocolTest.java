@@ -149,6 +149,18 @@ class TransactionProtocolTest {
     }
 
     @Test
+    void transactionTimesOutAlthoughItsParticipantKeepsRestarting() {
+        first.produce(cluster.init(), "a");
+
+        for (int i = 0; i < 4; i++) {
+            cluster.advance(TIMEOUT_MS / 2);
+            first.elect();
+        }
+
+        assertThat(first.entries).containsExactly("a", "abort");
+    }
+
+    @Test
     void transactionThatNoParticipantHoldsStillTimesOut() {
         first.produce(cluster.init(), "a");
         cluster.deleteTopic();
