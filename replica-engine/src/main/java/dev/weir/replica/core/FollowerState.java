@@ -406,6 +406,10 @@ final class FollowerState implements EpochState {
 
     @Override
     public void onAppendRejected() {
+        if (appending != null && appending.logStart() > context.log().logStartOffset()) {
+            // Only the leader's retention can free the space that the batches need.
+            adoptOffsets(appending);
+        }
         appending = null;
         fail();
     }
@@ -416,13 +420,17 @@ final class FollowerState implements EpochState {
         needsFingerprint = false;
         failures = 0;
         rejectedTruncations = 0;
+        adoptOffsets(push);
+        onLogEndChanged();
+    }
+
+    private void adoptOffsets(ReplicaMessage.Push push) {
         var end = context.ends().appended();
         leaderHighWatermark = Math.max(leaderHighWatermark, push.highWatermark());
         context.highWatermark().raiseTo(Math.min(push.highWatermark(), end));
         if (push.logStart() > context.log().logStartOffset() && push.logStart() <= end) {
             context.emit(new ReplicaEffect.AdvanceLogStart(push.logStart()));
         }
-        onLogEndChanged();
     }
 
     @Override

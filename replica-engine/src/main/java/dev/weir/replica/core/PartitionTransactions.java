@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -17,9 +19,13 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     /// Further acknowledgements are dropped. The coordinator repeats their outcomes.
     private static final int MAX_PENDING_ACKNOWLEDGEMENTS = 10_000;
 
-    /// The time for which messages are dropped after a rejected append. On a full disk, the query,
+    /// The time for which messages are dropped after a rejected marker. On a full disk, the query,
     /// its response and the marker would otherwise repeat as fast as the coordinator can flush.
     private static final long APPEND_BACKOFF_MS = 100;
+
+    /// The time for which transactional batches fail after one was rejected. Each rejection
+    /// discards all grants, so constant retries would keep the open transactions from ending.
+    private static final long WRITE_BACKOFF_MS = 1_000;
 
     private record AcknowledgementKey(long producerId, long sequence) {}
 
@@ -45,6 +51,12 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     private long recoveryEndOffset;
 
     private long backoffEndMs = Long.MIN_VALUE;
+    private long writeBackoffEndMs = Long.MIN_VALUE;
+    private @Nullable ProduceOutcome writeRejection;
+
+    // The ends of the last transactional batch and the last marker since the last rejected append.
+    private long batchEndOffset;
+    private long markerEndOffset;
 
     PartitionTransactions(ReplicaContext context, ProduceProcessor produceProcessor) {
         this.context = context;
@@ -73,15 +85,33 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
         isRecovering = participant.isRecovering();
     }
 
-    /// Fails the waiting batches, and discards the state that the lost writes have created.
+    /// If the append had a transactional batch or a marker, fails the waiting batches and discards
+    /// the state that the lost writes have created.
     void onAppendRejected(ProduceOutcome rejection) {
+        long logEnd = context.ends().appended();
+        if (batchEndOffset <= logEnd && markerEndOffset <= logEnd) {
+            acknowledgements.values().removeIf(pending -> pending.endOffset() > logEnd);
+            return;
+        }
+        if (batchEndOffset > logEnd) {
+            writeRejection = rejection;
+            writeBackoffEndMs = context.nowMs() + WRITE_BACKOFF_MS;
+        }
+        if (markerEndOffset > logEnd) {
+            backoffEndMs = context.nowMs() + APPEND_BACKOFF_MS;
+        }
+        batchEndOffset = 0;
+        markerEndOffset = 0;
         rejectWaiting(rejection);
         markers.clear();
         recover();
-        backoffEndMs = context.nowMs() + APPEND_BACKOFF_MS;
     }
 
     void onProduce(ReplicaEvent.Produce produce) {
+        if (writeRejection != null && context.nowMs() < writeBackoffEndMs) {
+            produceProcessor.respond(produce.ticket(), writeRejection);
+            return;
+        }
         var batch = produce.batch();
         var identity = new ProducerIdentity(batch.producerId(), batch.producerEpoch());
         participant.onWrite(produce, produce.transactionalId(), identity, context.nowMs());
@@ -158,7 +188,11 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     public boolean write(ReplicaEvent.Produce produce) {
         long endBefore = context.ends().assigned();
         produceProcessor.onProduce(produce);
-        return context.ends().assigned() > endBefore;
+        if (context.ends().assigned() == endBefore) {
+            return false;
+        }
+        batchEndOffset = context.ends().assigned();
+        return true;
     }
 
     @Override
@@ -180,6 +214,7 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
         }
         long offset = context.ends().assign(1);
         markers.add(next.producerId(), offset);
+        markerEndOffset = offset + 1;
         if (isRecovering) {
             recoveryEndOffset = offset + 1;
         }

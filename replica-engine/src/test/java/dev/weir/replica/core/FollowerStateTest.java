@@ -714,4 +714,16 @@ class FollowerStateTest {
 
         assertThat(opensNothing()).isTrue();
     }
+
+    @Test
+    void advancesLogStartAlthoughThePushedBatchesDoNotFit() {
+        var session = follow(Durability.FSYNC, true).session();
+        var push = new ReplicaMessage.Push(session, 5, 9, batches(1), 9, 4);
+        follower.replica.step(new ReplicaEvent.Received(OTHER, push), follower.nowMs);
+
+        follower.step(new ReplicaEvent.AppendRejected("no room"));
+
+        assertThat(follower.take(ReplicaEffect.AdvanceLogStart.class))
+                .containsExactly(new ReplicaEffect.AdvanceLogStart(4));
+    }
 }

@@ -40,6 +40,37 @@ class PartitionTransactionsTest {
     }
 
     @Test
+    void rejectedPlainBatchDoesNotDelayAMarker() {
+        lead();
+        write("a", 0);
+        grant();
+        replica.holdAppends = true;
+        replica.produce("plain", ReplicaHarness.plain(1), Acks.ALL);
+        replica.step(new ReplicaEvent.AppendRejected("the disk is full"));
+
+        commit(1);
+
+        assertThat(replica.take(ReplicaEffect.AppendMarker.class)).hasSize(1);
+    }
+
+    @Test
+    void retryOfRejectedTransactionalBatchDoesNotDelayAMarker() {
+        lead();
+        write("a", 0);
+        grant();
+        replica.log.openTransactions = List.of(new OpenTransaction(PID, (short) 3, 0));
+        replica.holdAppends = true;
+        write("b", 1);
+        replica.step(new ReplicaEvent.AppendRejected("the disk is full"));
+
+        write("retry", 1);
+        commit(1);
+
+        assertThat(replica.outcome("retry")).containsInstanceOf(ProduceOutcome.LogDirFull.class);
+        assertThat(replica.take(ReplicaEffect.AppendMarker.class)).hasSize(1);
+    }
+
+    @Test
     void leaderThatIsAloneWithAnElrWritesNoMarker() {
         replica.log.openTransactions = List.of(new OpenTransaction(PID, (short) 3, 0));
         var replicas = List.of(ReplicaHarness.NODE, ReplicaHarness.OTHER);
