@@ -754,6 +754,15 @@ public final class PartitionLog implements AutoCloseable {
         }
     }
 
+    /// Fails the log if opening or truncating it had to guess the header of a corrupt batch, so
+    /// that its producer state may be wrong. The writer calls it after both, unless no other
+    /// replica can replace the log. A failed log writes no snapshot of that state. Performs no I/O.
+    ///
+    /// @throws LogException.CorruptLogException which names the batch
+    public void requireVerifiedProducerState() {
+        log.requireVerifiedProducerState();
+    }
+
     /// Returns the error that failed the log permanently, if any. Thread-safe.
     public Optional<LogException> failure() {
         return lifecycle.failure();

@@ -6,7 +6,6 @@ import dev.weir.log.producer.ProducerStates;
 import dev.weir.log.recovery.AbortedChunkFiles;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
-import dev.weir.log.segment.SegmentReader;
 import dev.weir.log.segment.VerifiedBatchScan;
 import dev.weir.record.EndMarker;
 import dev.weir.record.RecordBatch;
@@ -17,9 +16,9 @@ import java.util.Optional;
 /// Rebuilds a log's producer state at an offset, from the newest usable snapshot and the batches
 /// after it.
 ///
-/// For a log without transactions it reads only batch headers. With transactions it verifies every
-/// batch, because a corrupt producer ID or flag would misplace the start or end of a transaction,
-/// and the mistake would outlive the repair of the batch.
+/// A mistake would outlive the repair of a corrupt batch, so the replay verifies CRCs. The
+/// exception is a batch in a log without transactions that has no producer or continues its
+/// producer's sequence: only its header is read.
 ///
 /// Not thread-safe. Blocks on disk I/O.
 final class ProducerStateReplay {
@@ -28,7 +27,10 @@ final class ProducerStateReplay {
     private final List<LogSegment> segments;
     private final long endOffset;
     private final long nowMs;
-    private boolean hasFoundTransaction;
+
+    /// @param unverified the corruption because of which `states` may be wrong; see
+    ///   [VerifiedBatchScan#forEach]
+    record Result(ProducerStates states, Optional<LogException> unverified) {}
 
     /// @param endOffset the offset at which the state is wanted
     /// @param nowMs the wall-clock time; replayed batches count as appended at this time
@@ -45,22 +47,16 @@ final class ProducerStateReplay {
     /// @param atStart the state at the log start offset
     /// @param recent a state at or below the end offset
     /// @throws LogException.CorruptLogException if corruption hides the outcome of a transaction
-    ProducerStates run(ProducerStates atStart, Optional<ProducerStates> recent) {
+    Result run(ProducerStates atStart, Optional<ProducerStates> recent) {
         var base =
                 newestSnapshot(
                         atStart,
                         recent.filter(it -> it.mapEndOffset() > atStart.mapEndOffset())
                                 .orElse(atStart));
         var states = base.copy();
-        if (!base.hasTransactions()) {
-            replayHeaders(states);
-        }
-        if (base.hasTransactions() || hasFoundTransaction) {
-            states = base.copy();
-            replayVerified(states);
-        }
+        var unverified = replay(states);
         states.advanceTo(Math.max(states.mapEndOffset(), endOffset));
-        return states;
+        return new Result(states, unverified);
     }
 
     private ProducerStates newestSnapshot(ProducerStates atStart, ProducerStates fallback) {
@@ -81,38 +77,46 @@ final class ProducerStateReplay {
         return fallback;
     }
 
-    private void replayHeaders(ProducerStates states) {
+    private Optional<LogException> replay(ProducerStates states) {
         long from = states.mapEndOffset();
-        for (var segment : segments) {
-            if (segment.endOffset() > from && !hasFoundTransaction) {
-                SegmentReader.forEachHeader(
-                        files.context(),
-                        segment,
-                        from,
-                        endOffset,
-                        header -> {
-                            hasFoundTransaction |=
-                                    header.isTransactional() && header.hasProducerId();
-                            if (!hasFoundTransaction) {
-                                apply(states, header, nowMs);
-                            }
-                        });
-            }
-        }
-    }
-
-    private void replayVerified(ProducerStates states) {
-        long from = states.mapEndOffset();
+        var visitor = new StateUpdater(states, nowMs);
+        Optional<LogException> unverified = Optional.empty();
         for (var segment : segments) {
             if (segment.endOffset() > from) {
-                VerifiedBatchScan.forEach(
-                        segment,
-                        from,
-                        endOffset,
-                        states::hasTransactions,
-                        batch -> apply(states, batch, nowMs));
-                new AbortedChunkFiles(files).storeIfPossible(states.aborted());
+                var found =
+                        VerifiedBatchScan.forEach(
+                                files.context(), segment, from, endOffset, visitor);
+                unverified = unverified.or(() -> found);
+                if (states.hasTransactions()) {
+                    new AbortedChunkFiles(files).storeIfPossible(states.aborted());
+                }
             }
+        }
+        return unverified;
+    }
+
+    private record StateUpdater(ProducerStates states, long nowMs)
+            implements VerifiedBatchScan.Visitor {
+
+        @Override
+        public void accept(RecordBatch batch) {
+            apply(states, batch, nowMs);
+        }
+
+        @Override
+        public boolean hasTransactions() {
+            return states.hasTransactions();
+        }
+
+        @Override
+        public boolean expects(RecordBatch header) {
+            return header.producerId() < 0
+                    ? header.baseSequence() < 0
+                    : states.continuesLastBatch(
+                            header.producerId(),
+                            header.producerEpoch(),
+                            header.baseSequence(),
+                            nowMs);
         }
     }
 

@@ -22,7 +22,7 @@ import java.util.OptionalLong;
 record RecoveredLog(
         PartitionFiles files,
         LogRecovery.Result outcome,
-        ProducerStates producers,
+        ProducerStateReplay.Result producers,
         ProducerStates startProducers,
         long nowMs,
         RecoveryReport report) {

@@ -86,6 +86,9 @@ final class SegmentedLog {
     /// asks for the last stable offset.
     private volatile ProducerStates producers;
 
+    /// The corruption because of which the producer state may be wrong.
+    private Optional<LogException> unverifiedBatch;
+
     /// The wall-clock time of the last attempt to append, or else of opening the log.
     private long lastAppendMs;
 
@@ -133,7 +136,8 @@ final class SegmentedLog {
         this.durableEndOffset = outcome.logEndOffset();
         this.epochs = outcome.epochs();
         this.flushedEpochs = epochs;
-        this.producers = opening.producers();
+        this.producers = opening.producers().states();
+        this.unverifiedBatch = opening.producers().unverified();
         this.accounting = new ProducerStateAccounting(start, recentProducers);
         this.aborted = producers.aborted();
         this.lastAppendMs = opening.nowMs();
@@ -202,6 +206,13 @@ final class SegmentedLog {
     /// Returns the producer state at the log end. The caller must not modify it.
     ProducerStates producers() {
         return producers;
+    }
+
+    /// See [PartitionLog#requireVerifiedProducerState].
+    void requireVerifiedProducerState() {
+        if (unverifiedBatch.isPresent()) {
+            throw lifecycle.fail(unverifiedBatch.get());
+        }
     }
 
     void limitProducers(ProducerStateBudget budget, long nowMs) {
@@ -666,9 +677,11 @@ final class SegmentedLog {
         if (isRetry
                 || producers.truncateTo(newEndOffset)
                         == ProducerStates.TruncationResult.REBUILD_NEEDED) {
-            replaceProducers(
+            var replayed =
                     new ProducerStateReplay(files, segments.all(), newEndOffset, lastAppendMs)
-                            .run(start.producers(), recentProducers.latest()));
+                            .run(start.producers(), recentProducers.latest());
+            replaceProducers(replayed.states());
+            unverifiedBatch = unverifiedBatch.or(replayed::unverified);
             accounting.attach(producers);
         }
         files.deleteProducerSnapshotsAbove(newEndOffset);
@@ -729,6 +742,7 @@ final class SegmentedLog {
         files.deleteProducerSnapshotsAbove(-1);
         epochs = newEpochs;
         replaceProducers(newProducers);
+        unverifiedBatch = Optional.empty();
         var encoded = newProducers.encodeSnapshot();
         start.beginReset(newProducers);
         accounting.attach(newProducers);

@@ -14,6 +14,7 @@ import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.log.segment.SegmentList;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.record.RecordBatchFormat;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -91,7 +92,7 @@ class AbortedChunkFilesTest {
         }
         assertThat(replica.log.scrub().isCorrupt()).isTrue();
 
-        assertThat(replica.log.scrub().rebuildAbortedIndex(_ -> {})).isEqualTo(2);
+        assertThat(replica.log.scrub().rebuildAbortedIndex(_ -> {}, false)).isEqualTo(2);
         replica.log.installRebuiltAbortedIndex();
 
         assertThat(replica.log.scrub().isCorrupt()).isFalse();
@@ -201,8 +202,27 @@ class AbortedChunkFilesTest {
 
         var scrubber = new LogScrubber(removed.files, () -> segments, () -> corrupt);
 
-        assertThat(scrubber.rebuildAbortedIndex(_ -> {})).isZero();
+        assertThat(scrubber.rebuildAbortedIndex(_ -> {}, false)).isZero();
         assertThat(corrupt.isCorrupt()).isTrue();
+    }
+
+    @Test
+    void rebuildPresumesAHeaderToBeIntactOnlyWithoutOtherReplicas() {
+        var other = new TransactionalReplica(CONFIG);
+        long producerId = RecordBatchFormat.FIRST_TRANSACTIONAL_PRODUCER_ID;
+        for (int i = 0; i <= AbortedChunk.TRANSACTIONS; i++) {
+            other.write(producerId, i, 0, "a");
+            other.abort(producerId, i + 1);
+        }
+        other.reopenWithout();
+        other.files(".aborted").forEach(file -> other.disk.corrupt(file, 100, 1));
+        assertThatThrownBy(other.log.abortedIndex().chunks().getFirst()::content)
+                .isInstanceOf(LogException.CorruptLogException.class);
+        other.disk.corrupt(
+                other.log.segments().getFirst().file(), RecordBatchFormat.HEADER_BYTES + 5, 0x55);
+
+        assertThat(other.log.scrub().rebuildAbortedIndex(_ -> {}, true)).isZero();
+        assertThat(other.log.scrub().rebuildAbortedIndex(_ -> {}, false)).isOne();
     }
 
     @Test
@@ -215,7 +235,7 @@ class AbortedChunkFilesTest {
             replica.disk.corrupt(replica.log.segments().getFirst().file(), position, 0x55);
         }
 
-        assertThat(replica.log.scrub().rebuildAbortedIndex(_ -> {})).isZero();
+        assertThat(replica.log.scrub().rebuildAbortedIndex(_ -> {}, false)).isZero();
         assertThat(replica.log.scrub().firstCorruptSegment()).hasValue(0);
     }
 }

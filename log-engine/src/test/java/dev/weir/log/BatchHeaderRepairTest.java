@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.log.disk.DiskFile;
+import dev.weir.log.producer.SequenceCheck;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.SimulatedDisk;
@@ -286,6 +287,56 @@ class BatchHeaderRepairTest {
                             .as("bit %d at %d", bit, field)
                             .containsExactly(2L);
                 }
+            }
+        }
+    }
+
+    @Test
+    void retryOfBatchWithCorruptLastOffsetIsDuplicate() {
+        int field = RecordBatchFormat.LAST_OFFSET_DELTA_POSITION;
+        for (int at = field; at < field + Integer.BYTES; at++) {
+            assertRetriesAreDuplicates(0x01, at);
+            assertRetriesAreDuplicates(0xff, at);
+            assertRetriesAreDuplicates(0xff, at, HEADER_BYTES + 6);
+        }
+    }
+
+    @Test
+    void retryOfBatchWithFlippedBitInProducerFieldsIsDuplicate() {
+        for (int at = PRODUCER_ID_POSITION; at < HEADER_BYTES; at++) {
+            assertRetriesAreDuplicates(0x01, at);
+            assertRetriesAreDuplicates(0x80, at);
+        }
+    }
+
+    /// Corrupts each of a producer's batches in turn, and rebuilds the state with a truncation.
+    private void assertRetriesAreDuplicates(int mask, int... positions) {
+        long batchBytes = LogFixture.batchOf(1, 0, "a").remaining();
+        for (int batch = 0; batch < 3; batch++) {
+            var disk = new SimulatedDisk();
+            try (var directory = LogFixture.formatted(disk, DIRECTORY).open();
+                    var log = LogFixture.log(directory)) {
+                for (int sequence = 0; sequence < 3; sequence++) {
+                    log.append(LogFixture.batchOf(1, sequence, "a"), 0, 0);
+                }
+                log.append(LogFixture.batchOf(2, 0, "a"), 0, 0);
+                LogFixture.flush(log);
+                directory.checkpoint();
+                for (int at : positions) {
+                    assertThat(
+                                    disk.corrupt(
+                                            segment(),
+                                            Math.toIntExact(batch * batchBytes + at),
+                                            mask))
+                            .isTrue();
+                }
+
+                assertThat(log.truncateTo(3)).isEqualTo(3);
+
+                assertThat(log.checkSequence(1, (short) 0, batch, 1, 0))
+                        .as("mask %d at %d of batch %d", mask, positions[0], batch)
+                        .isEqualTo(new SequenceCheck.Duplicate(batch, batch, 1_000));
+                assertThat(log.scrub().isCorrupt()).isTrue();
             }
         }
     }

@@ -309,6 +309,7 @@ class TransactionalLogTest {
 
                     replica.crash(CrashPolicy.all());
 
+                    replica.log.requireVerifiedProducerState();
                     assertThat(replica.aborted())
                             .as("byte " + (batchPosition + at))
                             .containsExactly(new AbortedTransaction(PRODUCER_ID, 0, 2));

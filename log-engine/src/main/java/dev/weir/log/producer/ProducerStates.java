@@ -199,6 +199,18 @@ public final class ProducerStates {
         append(unexpiredState(producerId, nowMs), producerId, producerEpoch, batch, nowMs);
     }
 
+    /// Returns whether a batch directly follows the last known batch of its producer and epoch.
+    public boolean continuesLastBatch(
+            long producerId, short producerEpoch, int baseSequence, long nowMs) {
+        var state = unexpiredState(producerId, nowMs).orElse(null);
+        return state != null
+                && state.epoch() == producerEpoch
+                && !state.batches().isEmpty()
+                && baseSequence
+                        == ProducerBatchMetadata.sequenceAfter(
+                                state.batches().getLast().lastSequence(), 1);
+    }
+
     /// Like [#append], for a transactional batch. Opens a transaction unless the producer has one.
     public void appendTransactional(
             long producerId, short producerEpoch, ProducerBatchMetadata batch, long nowMs) {

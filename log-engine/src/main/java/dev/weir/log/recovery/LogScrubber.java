@@ -98,12 +98,14 @@ public final class LogScrubber {
     /// corrupt to be read until it has been repaired.
     ///
     /// @param throttle receives the number of bytes read, and may block to limit the rate
+    /// @param isRepairable whether another replica can repair a corrupt batch; if not, a consistent
+    ///   header is presumed to be intact
     /// @return the number of chunks that were rebuilt
     /// @throws LogException if the disk has failed
-    public int rebuildAbortedIndex(IntConsumer throttle) {
+    public int rebuildAbortedIndex(IntConsumer throttle, boolean isRepairable) {
         int rebuilt = 0;
         for (var rebuilder : aborted.get().rebuilders()) {
-            if (tryReplay(rebuilder, throttle)) {
+            if (tryReplay(rebuilder, throttle, isRepairable)) {
                 rebuilder.finish();
                 rebuilt++;
             }
@@ -111,7 +113,8 @@ public final class LogScrubber {
         return rebuilt;
     }
 
-    private boolean tryReplay(AbortedChunkRebuilder rebuilder, IntConsumer throttle) {
+    private boolean tryReplay(
+            AbortedChunkRebuilder rebuilder, IntConsumer throttle, boolean isRepairable) {
         for (var segment : segments.get().all()) {
             if (segment.endOffset() <= rebuilder.fromOffset()
                     || segment.baseOffset() >= rebuilder.endOffset()) {
@@ -121,15 +124,19 @@ public final class LogScrubber {
                 return false;
             }
             try {
-                VerifiedBatchScan.forEach(
-                        segment,
-                        rebuilder.fromOffset(),
-                        rebuilder.endOffset(),
-                        () -> true,
-                        batch -> {
-                            rebuilder.add(batch);
-                            throttle.accept(batch.sizeBytes());
-                        });
+                var unverified =
+                        VerifiedBatchScan.forEach(
+                                files.context(),
+                                segment,
+                                rebuilder.fromOffset(),
+                                rebuilder.endOffset(),
+                                batch -> {
+                                    rebuilder.add(batch);
+                                    throttle.accept(batch.sizeBytes());
+                                });
+                if (unverified.isPresent() && isRepairable) {
+                    return false;
+                }
             } catch (LogException.CorruptLogException _) {
                 // The segment is now marked as corrupt, and its scan reports that.
                 return false;

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 /// Reads batches from one log segment and verifies them. Small reads of recent data come from the
 /// segment's memory mapping, and all other reads go through the file channel.
@@ -622,56 +621,5 @@ public final class SegmentReader {
             }
         }
         return new SegmentIndex.Entry(offset, position, maxTimestampMs, chain);
-    }
-
-    /// Passes every batch header from an offset onward to `visitor`, in order. Skips a batch whose
-    /// last offset is corrupt, and marks the segment as corrupt. Blocks on I/O.
-    ///
-    /// @param fromOffset batches that lie entirely below this offset are skipped
-    /// @param endOffset iteration stops before the first batch that extends beyond this offset
-    public static void forEachHeader(
-            SegmentContext context,
-            LogSegment segment,
-            long fromOffset,
-            long endOffset,
-            Consumer<RecordBatch> visitor) {
-        var end = segment.sizeBytes();
-        var position = segment.index().view().floorOffset(fromOffset).position();
-        try (var headers =
-                BatchHeaderReader.channel(segment.path(), segment.file(), context.buffers())) {
-            while (position < end) {
-                var batch = headers.framedAt(position, end);
-                if (batch.recordCount() - 1L != batch.lastOffsetDelta()
-                        && batch.baseOffset() >= 0) {
-                    // The batch is compacted, or one of the two fields is corrupt.
-                    int following = position + batch.sizeBytes();
-                    long limit =
-                            following < end
-                                    ? headers.framedAt(following, end).baseOffset()
-                                    : segment.endOffset();
-                    batch = headers.framedAt(position, end);
-                    boolean hasPlausibleOffsets =
-                            batch.nextOffset() == limit
-                                    || (batch.nextOffset() < limit
-                                            && batch.recordCount() - 1L < batch.lastOffsetDelta()
-                                            && batch.lastOffsetDelta() >= 0);
-                    if (!hasPlausibleOffsets) {
-                        segment.markCorrupt();
-                        position = following;
-                        continue;
-                    }
-                } else {
-                    batch = headers.at(position, end);
-                }
-
-                if (batch.nextOffset() > endOffset) {
-                    return;
-                }
-                position += batch.sizeBytes();
-                if (batch.nextOffset() > fromOffset) {
-                    visitor.accept(batch);
-                }
-            }
-        }
     }
 }

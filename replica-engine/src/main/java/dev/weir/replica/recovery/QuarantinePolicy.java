@@ -4,6 +4,9 @@ package dev.weir.replica.recovery;
 import dev.weir.log.LogException;
 import dev.weir.replica.core.PartitionAssignment;
 
+import java.util.HashSet;
+import java.util.Set;
+
 /// Decides whether a replica's log that cannot be opened may be quarantined (moved aside) and
 /// replicated again from the leader.
 public final class QuarantinePolicy {
@@ -14,6 +17,14 @@ public final class QuarantinePolicy {
     public static boolean isCorruption(Throwable failure) {
         return failure instanceof LogException.CorruptLogException
                 || failure instanceof LogException.MissingFileException;
+    }
+
+    /// Returns whether no other replica can replace this one's log: there is none, or only this one
+    /// is in the ISR or ELR.
+    public static boolean isIrreplaceable(PartitionAssignment assignment, int nodeId) {
+        var electable = new HashSet<>(assignment.isr());
+        electable.addAll(assignment.elr());
+        return assignment.replicas().size() == 1 || electable.equals(Set.of(nodeId));
     }
 
     /// Returns whether this replica's data may be given up. That requires the partition to have a

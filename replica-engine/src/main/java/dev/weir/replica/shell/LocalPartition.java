@@ -3,6 +3,7 @@ package dev.weir.replica.shell;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
+import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.producer.ActiveProducer;
@@ -410,6 +411,11 @@ public final class LocalPartition implements Partition {
                 : fault;
     }
 
+    /// Returns the corruption that has taken this replica offline, if any. Thread-safe.
+    public Optional<LogException> fatalCorruption() {
+        return processor.fatalCorruption();
+    }
+
     private static Optional<String> offlineReason(ReplicaStateSnapshot view) {
         return view.role() instanceof ReplicaRole.Offline offline
                 ? Optional.of(offline.reason())
@@ -588,7 +594,7 @@ public final class LocalPartition implements Partition {
     /// @param throttle called with the number of bytes read; may block
     /// @return the number of `.aborted` files that were rebuilt
     public int rebuildAbortedIndex(IntConsumer throttle) {
-        int rebuilt = log.scrub().rebuildAbortedIndex(throttle);
+        int rebuilt = log.scrub().rebuildAbortedIndex(throttle, repairSource.hasOtherReplicas());
         clean();
         return rebuilt;
     }

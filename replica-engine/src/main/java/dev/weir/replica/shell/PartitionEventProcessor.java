@@ -83,6 +83,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
 
     private volatile ReplicaStateSnapshot view;
     private volatile boolean wantsTicks;
+    private volatile Optional<LogException> fatalCorruption = Optional.empty();
     private final AtomicBoolean isTickQueued = new AtomicBoolean();
 
     /// The last leader epoch for which a leader that lacks committed records was logged.
@@ -576,7 +577,15 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         }
     }
 
+    /// See [LocalPartition#fatalCorruption].
+    Optional<LogException> fatalCorruption() {
+        return fatalCorruption;
+    }
+
     private ReplicaEvent toFailedEvent(LogException failure) {
+        if (failure instanceof LogException.CorruptLogException) {
+            fatalCorruption = Optional.of(failure);
+        }
         // A disk failure has already been logged once for all partitions of the directory.
         LOG.atLevel(failure instanceof LogException.DiskFailedException ? Level.DEBUG : Level.ERROR)
                 .addKeyValue("partition", log.partition())

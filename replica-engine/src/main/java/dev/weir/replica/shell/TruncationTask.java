@@ -71,15 +71,13 @@ final class TruncationTask {
                 .addKeyValue("partition", log.partition())
                 .log("Truncating the log from end offset {} to {}", log.logEndOffset(), offset);
         begin(
-                () ->
-                        new ReplicaEvent.Truncated(
-                                RecordDisposer.truncate(
-                                        log,
-                                        offset,
-                                        highWatermark,
-                                        uncleanEpoch,
-                                        reopenedEpoch,
-                                        nowMs)));
+                () -> {
+                    long endOffset =
+                            RecordDisposer.truncate(
+                                    log, offset, highWatermark, uncleanEpoch, reopenedEpoch, nowMs);
+                    log.requireVerifiedProducerState();
+                    return new ReplicaEvent.Truncated(endOffset);
+                });
     }
 
     /// Starts resetting the log to the leader's log start offset and state; see

@@ -642,9 +642,21 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     void reopenAsFollower(TopicIdPartition id) {
         applyLock.lock();
         try {
+            if (assigned.containsKey(id) && open.get(id) instanceof OfflinePartition) {
+                awaitingResignation.add(id);
+                reopenIfAllowed(id);
+            }
+        } finally {
+            applyLock.unlock();
+        }
+    }
+
+    /// Opens an offline partition now if the metadata that it waits for has already been applied.
+    void reopenIfAllowed(TopicIdPartition id) {
+        applyLock.lock();
+        try {
             var next = assigned.get(id);
             if (next != null && open.get(id) instanceof OfflinePartition) {
-                awaitingResignation.add(id);
                 maybeReopen(next).ifPresent(opening -> opening.get().runNow());
                 maybeMarkVerified();
             }

@@ -33,8 +33,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
 /// Repairs whole logs in one data directory, one at a time on a dedicated thread. Restores files
-/// that were deleted or replaced while the log was open, and runs the local steps of a partition
-/// salvage.
+/// that were deleted or replaced while the log was open, replaces logs that corruption has taken
+/// offline, and runs the local steps of a partition salvage.
 ///
 /// Thread-safe, except that [#checkFiles] must be called by only one thread.
 final class LogRepairManager implements AutoCloseable {
@@ -76,8 +76,8 @@ final class LogRepairManager implements AutoCloseable {
         this.context = context;
     }
 
-    /// Takes the partitions whose files are lost offline, and starts to restore them. Blocks on the
-    /// disk.
+    /// Takes the partitions whose files are lost offline, and starts to restore them. Also starts
+    /// to replace the logs that have failed because they are corrupt. Blocks on the disk.
     void checkFiles() {
         var all = partitions.openPartitions();
         for (int i = 0, segments = 0; i < all.size() && segments < SEGMENTS_PER_CHECK; i++) {
@@ -93,6 +93,23 @@ final class LogRepairManager implements AutoCloseable {
                 partition.onDirectoryFailed(reason);
                 executor.execute(() -> restore(partition, reason));
             }
+            var corruption = partition.fatalCorruption();
+            if (corruption.isPresent() && !isClosed && restoring.add(partition)) {
+                executor.execute(() -> replace(partition, corruption.get()));
+            }
+        }
+    }
+
+    /// Treats the log like one that cannot be opened. Reopening it would not do, because recovery
+    /// may skip the corrupt batch, and the failed operation would then fail again.
+    private void replace(LocalPartition partition, LogException corruption) {
+        try {
+            closeAsLost(partition, corruption.getMessage() + "", corruption);
+            partitions.reopenIfAllowed(partition.id());
+        } catch (RuntimeException e) {
+            LOG.error("Failed to close the corrupt log of {}", partition.id(), e);
+        } finally {
+            restoring.remove(partition);
         }
     }
 
@@ -194,17 +211,30 @@ final class LogRepairManager implements AutoCloseable {
                     "the partition is being salvaged; if 'weir topic salvage' was interrupted, run"
                             + " it again";
             LOG.atWarn().addKeyValue("partition", id).log("The replica is offline: {}", reason);
-            var _ =
-                    partitions.takeOffline(
-                            open,
-                            reason,
-                            () -> {
-                                quarantine.rejectNextOpen(id);
-                                partitions.markLost(id);
-                                open.log().close();
-                                return true;
-                            });
+            // A salvage can drop records that this log has, such as those of a transaction whose
+            // outcome is lost, so the log must not continue.
+            closeAsLost(
+                    open,
+                    reason,
+                    new LogException.CorruptLogException(
+                            directory.path().resolve(id.directoryName()),
+                            0,
+                            "a copy of the salvaged log",
+                            "a log from before the salvage"));
         }
+    }
+
+    private void closeAsLost(LocalPartition partition, String reason, LogException corruption) {
+        var _ =
+                partitions.takeOffline(
+                        partition,
+                        reason,
+                        () -> {
+                            quarantine.rejectNextOpen(partition.id(), corruption);
+                            partitions.markLost(partition.id());
+                            partition.log().close();
+                            return true;
+                        });
     }
 
     private ReplicaSalvage.Scan scanFiles(TopicIdPartition id) {

@@ -16,6 +16,7 @@ import dev.weir.replica.shell.PartitionContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -33,8 +34,8 @@ final class QuarantineManager {
     private final PartitionContext context;
     private final Set<TopicIdPartition> refilling = ConcurrentHashMap.newKeySet();
 
-    /// The logs that count as corrupt at their next open, because a salvage replaces them.
-    private final Set<TopicIdPartition> superseded = ConcurrentHashMap.newKeySet();
+    /// The errors with which the next open of a log fails; see [#rejectNextOpen].
+    private final Map<TopicIdPartition, LogException> rejected = new ConcurrentHashMap<>();
 
     QuarantineManager(LogDirectory directory, PartitionContext context) {
         this.directory = directory;
@@ -84,12 +85,9 @@ final class QuarantineManager {
 
     private LocalPartition openLocal(
             ReplicaAssignmentChange.Assigned next, boolean isUnverified, long highWatermark) {
-        if (superseded.remove(next.id())) {
-            throw new LogException.CorruptLogException(
-                    directory.path().resolve(next.id().directoryName()),
-                    0,
-                    "a copy of the salvaged log",
-                    "a log from before the salvage");
+        var rejection = rejected.remove(next.id());
+        if (rejection != null) {
+            throw rejection;
         }
         boolean isMarked = directory.isUnverified(next.id());
         var mode = next.recoveryMode(context.identity().nodeId(), isUnverified || isMarked);
@@ -118,6 +116,9 @@ final class QuarantineManager {
                             log.logEndOffset(), highWatermark, hasLostJournal));
         }
         try {
+            if (!QuarantinePolicy.isIrreplaceable(next.assignment(), context.identity().nodeId())) {
+                log.requireVerifiedProducerState();
+            }
             if (next.hasPurgeOffsets()) {
                 log.inferLostCompactionState(highWatermark);
             } else {
@@ -155,15 +156,14 @@ final class QuarantineManager {
         return refilling.contains(id);
     }
 
-    /// Makes the next [#open] treat the log as corrupt. A salvage can drop records that this log
-    /// has, such as those of a transaction whose outcome is lost, so the log must not continue.
-    void rejectNextOpen(TopicIdPartition id) {
-        superseded.add(id);
+    /// Makes the next [#open] treat the log as corrupt, even if recovery would accept it.
+    void rejectNextOpen(TopicIdPartition id, LogException corruption) {
+        rejected.put(id, corruption);
     }
 
     /// Reverts [#rejectNextOpen].
     void allowOpen(TopicIdPartition id) {
-        superseded.remove(id);
+        rejected.remove(id);
     }
 
     /// Records that the log was rebuilt from all intact data, including the quarantined files.
