@@ -2,6 +2,7 @@
 package dev.weir.log;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.disk.WritePriority;
 
 /// Decides which logs of a data directory may use the last free space of its disk.
 ///
@@ -12,7 +13,8 @@ public interface DiskAdmission {
     DiskAdmission UNLIMITED =
             new DiskAdmission() {
                 @Override
-                public boolean admitsAppend(TopicIdPartition log, long bytes) {
+                public boolean admitsAppend(
+                        TopicIdPartition log, long bytes, WritePriority priority) {
                     return true;
                 }
 
@@ -24,7 +26,7 @@ public interface DiskAdmission {
 
     /// Returns whether `bytes` may be appended to a log. If not, the append throws
     /// [LogException.DiskFullException].
-    boolean admitsAppend(TopicIdPartition log, long bytes);
+    boolean admitsAppend(TopicIdPartition log, long bytes, WritePriority priority);
 
     /// Returns whether a segment may be extended ahead of its appends.
     boolean admitsPreallocation();

@@ -4,6 +4,7 @@ package dev.weir.log;
 import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.compaction.UncertainAborts;
+import dev.weir.log.disk.WritePriority;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 
@@ -182,6 +183,9 @@ final class LogCleanupPlanner {
                                         ? Optional.of(log.aborted())
                                         : Optional.empty(),
                                 uncertainAborts,
+                                usesReserve()
+                                        ? WritePriority.STATE_COMPACTION
+                                        : WritePriority.NORMAL,
                                 nowMs,
                                 throttle));
         runningCompaction = run;
@@ -222,10 +226,16 @@ final class LogCleanupPlanner {
     }
 
     /// Whether `max.compaction.lag.ms` has passed since the segment's first append. That time is
-    /// not stored, so a recovered segment counts as overdue: compacting early keeps the deadline.
+    /// not stored, so a recovered segment counts as overdue: compacting early keeps the deadline. A
+    /// log that uses the disk's reserve is also overdue while that is low.
     private boolean isOverdue(LogSegment segment, long nowMs) {
         var config = log.config().compaction();
-        return config.hasMaxLag() && nowMs - segment.createdMs() >= config.maxLagMs();
+        return (config.hasMaxLag() && nowMs - segment.createdMs() >= config.maxLagMs())
+                || (usesReserve() && files.context().disk().isReserveLow());
+    }
+
+    private boolean usesReserve() {
+        return log.config().priority() != WritePriority.NORMAL;
     }
 
     /// Returns the leading segments that are sealed, durable, committed and old enough.

@@ -2,6 +2,7 @@
 package dev.weir.log;
 
 import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.disk.WritePriority;
 
 import java.util.concurrent.TimeUnit;
 
@@ -16,13 +17,15 @@ import java.util.concurrent.TimeUnit;
 ///   durability.
 /// @param retention when old segments are deleted
 /// @param compaction whether and when the log is compacted
+/// @param priority that of its appends on a full disk; above normal only for a coordinator's log
 public record LogConfig(
         int segmentBytes,
         long segmentMs,
         int indexIntervalBytes,
         boolean syncPreallocation,
         RetentionPolicy retention,
-        CompactionConfig compaction) {
+        CompactionConfig compaction,
+        WritePriority priority) {
 
     /// Segments of 256 MiB or 7 days, an index entry every 4 KiB, unlimited retention and no
     /// compaction.
@@ -38,6 +41,24 @@ public record LogConfig(
                 true,
                 RetentionPolicy.FOREVER,
                 CompactionConfig.OFF);
+    }
+
+    /// Creates the configuration of a log with normal priority.
+    public LogConfig(
+            int segmentBytes,
+            long segmentMs,
+            int indexIntervalBytes,
+            boolean syncPreallocation,
+            RetentionPolicy retention,
+            CompactionConfig compaction) {
+        this(
+                segmentBytes,
+                segmentMs,
+                indexIntervalBytes,
+                syncPreallocation,
+                retention,
+                compaction,
+                WritePriority.NORMAL);
     }
 
     /// Rejects non-positive sizes and times with an [IllegalArgumentException].

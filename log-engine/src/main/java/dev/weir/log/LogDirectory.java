@@ -12,6 +12,7 @@ import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.FailStopDisk;
 import dev.weir.log.disk.PermissionDiagnostics;
 import dev.weir.log.disk.PooledDisk;
+import dev.weir.log.disk.WritePriority;
 import dev.weir.log.journal.Journal;
 import dev.weir.log.journal.JournalReplay;
 import dev.weir.log.journal.LostJournalMarker;
@@ -846,8 +847,8 @@ public final class LogDirectory implements AutoCloseable {
         this.admission = admission;
     }
 
-    boolean admitsAppend(TopicIdPartition partition, long bytes) {
-        return admission.admitsAppend(partition, bytes);
+    boolean admitsAppend(TopicIdPartition partition, long bytes, WritePriority priority) {
+        return admission.admitsAppend(partition, bytes, priority);
     }
 
     private boolean admitsPreallocation() {

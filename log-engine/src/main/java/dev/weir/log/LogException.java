@@ -36,6 +36,7 @@ public abstract sealed class LogException extends RuntimeException {
 
         private final long requestedBytes;
         private final String detail;
+        private final boolean isFileUnchanged;
 
         /// @param path the file that could not grow, or the directory to which no entry could be
         ///   added
@@ -48,13 +49,19 @@ public abstract sealed class LogException extends RuntimeException {
                     requestedBytes == 0
                             ? "the disk is full"
                             : "the disk is full: cannot allocate " + requestedBytes + " bytes",
+                    false,
                     cause);
         }
 
         private DiskFullException(
-                Path path, long requestedBytes, String detail, @Nullable Throwable cause) {
+                Path path,
+                long requestedBytes,
+                String detail,
+                boolean isFileUnchanged,
+                @Nullable Throwable cause) {
             super(path, path + ": " + detail, cause);
             this.requestedBytes = requestedBytes;
+            this.isFileUnchanged = isFileUnchanged;
             this.detail = detail;
         }
 
@@ -69,6 +76,7 @@ public abstract sealed class LogException extends RuntimeException {
                     requestedBytes,
                     "the disk is nearly full: %d MiB must stay free, %.1f MiB are free, and the write needs %.1f MiB"
                             .formatted(reservedBytes >> 20, mib(freeBytes), mib(requestedBytes)),
+                    true,
                     null);
         }
 
@@ -80,6 +88,7 @@ public abstract sealed class LogException extends RuntimeException {
                     0,
                     "the disk is nearly out of inodes: %d must stay free, and %d are free"
                             .formatted(reservedInodes, freeInodes),
+                    true,
                     null);
         }
 
@@ -89,7 +98,13 @@ public abstract sealed class LogException extends RuntimeException {
                     path,
                     requestedBytes,
                     "the disk is nearly full, and the topic's owner has used up its share",
+                    true,
                     null);
+        }
+
+        /// Returns whether the write was refused before any of it could reach the file.
+        boolean isFileUnchanged() {
+            return isFileUnchanged;
         }
 
         private static double mib(long bytes) {

@@ -185,7 +185,7 @@ public final class PartitionLog implements AutoCloseable {
     /// Like [#appendReplicated(ByteBuffer, long)], for several consecutive buffers, with one
     /// gathering write. Either all or none are appended.
     public AppendResult appendReplicated(List<ByteBuffer> buffers, long nowMs) {
-        return counted(log.appendAsFollower(buffers, 0, markedEpoch, nowMs), nowMs);
+        return counted(log.appendAsFollower(buffers, 0, markedEpoch, false, nowMs), nowMs);
     }
 
     /// Like [#appendReplicated(ByteBuffer, long)], for a follower that may be catching up.
@@ -193,8 +193,18 @@ public final class PartitionLog implements AutoCloseable {
     /// @param highWatermark the leader's high watermark. The producers of the batches below it
     ///   count as active at the batches' timestamps, so that they do not displace recent ones.
     public AppendResult appendReplicated(ByteBuffer batches, long highWatermark, long nowMs) {
+        return appendReplicated(batches, highWatermark, false, nowMs);
+    }
+
+    /// Like [#appendReplicated(ByteBuffer, long, long)].
+    ///
+    /// @param isNeeded whether the ISR is below its minimum size. The batches may then use a part
+    ///   of a full disk's reserve if a transaction has not ended.
+    public AppendResult appendReplicated(
+            ByteBuffer batches, long highWatermark, boolean isNeeded, long nowMs) {
         return counted(
-                log.appendAsFollower(List.of(batches), highWatermark, markedEpoch, nowMs), nowMs);
+                log.appendAsFollower(List.of(batches), highWatermark, markedEpoch, isNeeded, nowMs),
+                nowMs);
     }
 
     private AppendResult counted(AppendResult result, long nowMs) {
@@ -285,6 +295,11 @@ public final class PartitionLog implements AutoCloseable {
     public long segmentHeapBytes() {
         return (long) SegmentCountLimit.countOf(log.segments())
                 * SegmentCountLimit.SEGMENT_HEAP_BYTES;
+    }
+
+    /// See [dev.weir.log.disk.Disk#isReserveLow]. Thread-safe.
+    public boolean isDiskReserveLow() {
+        return directory.disk().isReserveLow();
     }
 
     /// Returns all segments in offset order. Thread-safe.
@@ -390,6 +405,14 @@ public final class PartitionLog implements AutoCloseable {
     /// @param nowMs the wall-clock time
     /// @return an offset at or above the log start offset
     public long retentionStartOffset(long deletedEndOffset, long limitOffset, long nowMs) {
+        return retentionStartOffset(deletedEndOffset, limitOffset, true, nowMs);
+    }
+
+    /// Like [#retentionStartOffset(long, long, long)].
+    ///
+    /// @param keepsOpenTransactions `false` to let the records of open transactions expire too
+    public long retentionStartOffset(
+            long deletedEndOffset, long limitOffset, boolean keepsOpenTransactions, long nowMs) {
         long expiredEnd = Math.max(deletedEndOffset, cleaner.expiredEndWithoutTimestamps(nowMs));
         return Math.max(
                 startState.offset(),
@@ -398,7 +421,9 @@ public final class PartitionLog implements AutoCloseable {
                         .startOffset(
                                 segments(),
                                 expiredEnd,
-                                log.producers().stableOffset(limitOffset),
+                                keepsOpenTransactions
+                                        ? log.producers().stableOffset(limitOffset)
+                                        : limitOffset,
                                 nowMs));
     }
 

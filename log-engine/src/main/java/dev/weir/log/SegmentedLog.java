@@ -7,6 +7,7 @@ import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.compaction.CopiedGap;
 import dev.weir.log.compaction.OffsetGaps;
+import dev.weir.log.disk.WritePriority;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.producer.ProducerOwner;
@@ -348,12 +349,18 @@ final class SegmentedLog {
             bytes = Math.addExact(bytes, batch.sizeBytes());
         }
         var origin = new ProducerStateAccounting.Origin(writers, 0);
-        return write(batches.toArray(ByteBuffer[]::new), origin, bytes, nextOffset, nowMs);
+        var priority = AppendPriorityPolicy.of(batches, config);
+        return write(
+                batches.toArray(ByteBuffer[]::new), origin, priority, bytes, nextOffset, nowMs);
     }
 
     /// Appends batches with the offsets and epochs that the leader assigned.
     AppendResult appendAsFollower(
-            List<ByteBuffer> buffers, long committedEndOffset, int reconciledEpoch, long nowMs) {
+            List<ByteBuffer> buffers,
+            long committedEndOffset,
+            int reconciledEpoch,
+            boolean isNeeded,
+            long nowMs) {
         lifecycle.requireWritable();
         var nextOffset = endOffset;
         var epoch = epochs.latestEpoch().orElse(0);
@@ -384,7 +391,19 @@ final class SegmentedLog {
             throw new IllegalArgumentException("there are no batches to append");
         }
         var origin = new ProducerStateAccounting.Origin(List.of(), committedEndOffset);
-        var result = write(buffers.toArray(ByteBuffer[]::new), origin, bytes, nextOffset, nowMs);
+        var priority =
+                isNeeded
+                        ? AppendPriorityPolicy.ofNeededFollower(
+                                buffers, config, producers, committedEndOffset)
+                        : AppendPriorityPolicy.of(buffers, config);
+        var result =
+                write(
+                        buffers.toArray(ByteBuffer[]::new),
+                        origin,
+                        priority,
+                        bytes,
+                        nextOffset,
+                        nowMs);
         if (isPurgeOffsetInferred) {
             compactionFile.raisePurgeOffset(endOfGaps);
         }
@@ -419,20 +438,27 @@ final class SegmentedLog {
     private AppendResult write(
             ByteBuffer[] buffers,
             ProducerStateAccounting.Origin origin,
+            WritePriority priority,
             int bytes,
             long newEndOffset,
             long nowMs) {
         lastAppendMs = nowMs;
-        if (!directory.admitsAppend(partition, bytes)) {
+        if (!directory.admitsAppend(partition, bytes, priority)) {
             throw LogException.DiskFullException.aboveShare(files.directory(), bytes);
         }
         var rolled = maybeRoll(bytes, nowMs);
         var active = segments.last().orElseThrow();
         try {
-            active.append(buffers, bytes, newEndOffset);
+            active.append(buffers, bytes, newEndOffset, priority);
         } catch (LogException e) {
             if (!LogWritabilityState.isRetriable(e)) {
                 throw lifecycle.fail(e);
+            }
+            if (e instanceof LogException.DiskFullException full
+                    && full.isFileUnchanged()
+                    && !producers.openTransactions().isEmpty()) {
+                // Otherwise every marker could need a new segment.
+                throw e;
             }
             // Part of the write may have reached the file. Sealing prevents overwriting it.
             active.seal(endOffset);

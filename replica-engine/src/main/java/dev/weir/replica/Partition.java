@@ -103,6 +103,11 @@ public interface Partition {
         return 0;
     }
 
+    /// See [dev.weir.log.disk.Disk#isReserveLow]. It is `false` while the log is not open.
+    default boolean isDiskReserveLow() {
+        return false;
+    }
+
     /// Returns whether the replica has records but its log has not been opened yet. In that case
     /// [#status] does not have its start and end offsets.
     default boolean isUnopened() {

@@ -92,6 +92,10 @@ final class CoordinatorLog<R> {
         return isAppending;
     }
 
+    boolean isDiskReserveLow() {
+        return partition.isDiskReserveLow();
+    }
+
     /// Reads every record that earlier leaders wrote and that can ever be committed.
     void replay() {
         // The lookup waits until the high watermark reaches the start of this epoch, so no record

@@ -131,6 +131,7 @@ final class ShardRuntime<
         } else {
             listeners.put(callId, listener);
         }
+        shard.setDiskReserveLow(log.isDiskReserveLow());
         decide(time -> shard.handle(event, time));
         requestTick.run();
     }

@@ -18,6 +18,7 @@ import dev.weir.broker.group.core.NodeGroupMemory;
 import dev.weir.broker.group.wire.GroupStateRecordCodec;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.common.ResourceOwner;
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
@@ -41,7 +42,7 @@ public final class GroupCoordinator implements AutoCloseable {
     /// The topic that stores group state and committed offsets. Its name is the same as in Kafka.
     public static final CoordinatorTopic OFFSETS_TOPIC =
             new CoordinatorTopic(
-                    "__consumer_offsets",
+                    TopicNameValidator.CONSUMER_OFFSETS_TOPIC,
                     24,
                     // Small, because a new coordinator replays the partition, and the uncompacted
                     // part is mostly the active segment.

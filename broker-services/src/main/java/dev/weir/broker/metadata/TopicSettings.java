@@ -4,11 +4,14 @@ package dev.weir.broker.metadata;
 import dev.weir.log.LogConfig;
 import dev.weir.log.RetentionPolicy;
 import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.disk.WritePriority;
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.config.ConfigKey;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigResolver;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.PartitionConfig;
 
@@ -52,7 +55,16 @@ public record TopicSettings(PartitionConfig partition, LogConfig log) {
                         Math.toIntExact(lookup.number(ConfigKeys.INDEX_INTERVAL_BYTES)),
                         durability == Durability.FSYNC,
                         retention(lookup),
-                        compaction(lookup)));
+                        compaction(lookup),
+                        priority(image, topicId)));
+    }
+
+    private static WritePriority priority(ClusterImage image, UUID topicId) {
+        return switch (image.topics().topic(topicId).map(TopicImage::name).orElse("")) {
+            case TopicNameValidator.CONSUMER_OFFSETS_TOPIC -> WritePriority.GROUP_STATE;
+            case TopicNameValidator.TRANSACTION_STATE_TOPIC -> WritePriority.TRANSACTION_STATE;
+            default -> WritePriority.NORMAL;
+        };
     }
 
     private static RetentionPolicy retention(ConfigLookup lookup) {

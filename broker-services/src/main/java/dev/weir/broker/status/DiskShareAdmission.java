@@ -7,6 +7,7 @@ import dev.weir.broker.status.core.DiskSharePolicy;
 import dev.weir.broker.status.core.NodeReport.Directory;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.DiskAdmission;
+import dev.weir.log.disk.WritePriority;
 
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,9 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe. It takes a lock only while the disk is nearly full.
 final class DiskShareAdmission implements DiskAdmission {
+
+    /// How far a follower may exceed its owner's share so that a transaction can end.
+    private static final long COPY_MARGIN_BYTES = 8L << 20;
 
     /// @param grownBytes the growth of the files before the space was read
     private record Measurement(Directory disk, long grownBytes) {}
@@ -65,15 +69,16 @@ final class DiskShareAdmission implements DiskAdmission {
     }
 
     @Override
-    public boolean admitsAppend(TopicIdPartition log, long bytes) {
-        var disk = estimate();
-        return !DiskSharePolicy.isNearlyFull(disk)
+    public boolean admitsAppend(TopicIdPartition log, long bytes, WritePriority priority) {
+        var disk = estimate(priority == WritePriority.COPY ? COPY_MARGIN_BYTES : 0);
+        return priority == WritePriority.MARKER
+                || !DiskSharePolicy.isNearlyFull(disk)
                 || owners.apply(log).map(owner -> charge(owner, bytes, disk)).orElse(true);
     }
 
     @Override
     public boolean admitsPreallocation() {
-        return !DiskSharePolicy.isNearlyFull(estimate());
+        return !DiskSharePolicy.isNearlyFull(estimate(0));
     }
 
     private synchronized boolean charge(String owner, long bytes, Directory disk) {
@@ -86,7 +91,7 @@ final class DiskShareAdmission implements DiskAdmission {
 
     /// Returns the owners whose next append would be rejected.
     synchronized List<String> rejectedOwners() {
-        var disk = estimate();
+        var disk = estimate(0);
         if (!DiskSharePolicy.isNearlyFull(disk)) {
             return List.of();
         }
@@ -104,10 +109,11 @@ final class DiskShareAdmission implements DiskAdmission {
         return heldBytes;
     }
 
-    private Directory estimate() {
+    private Directory estimate(long marginBytes) {
         var last = measurement;
         long usedSinceBytes = Math.max(0, grownBytes() - last.grownBytes());
         var disk = last.disk();
-        return new Directory(disk.path(), disk.totalBytes(), disk.freeBytes() - usedSinceBytes);
+        return new Directory(
+                disk.path(), disk.totalBytes(), disk.freeBytes() - usedSinceBytes + marginBytes);
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.status.core.NodeReport.Directory;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.disk.WritePriority;
 
 import org.junit.jupiter.api.Test;
 
@@ -37,7 +38,7 @@ class DiskShareAdmissionTest {
         assertThat((EMPTY.freeBytes() - grownBytes) / MIB).isBetween(160L, 165L);
         assertThat(admission.rejectedOwners()).containsExactly("large");
         assertThat(admission.admitsPreallocation()).isFalse();
-        assertThat(admission.admitsAppend(SMALL, MIB)).isTrue();
+        assertThat(admission.admitsAppend(SMALL, MIB, WritePriority.NORMAL)).isTrue();
     }
 
     @Test
@@ -46,15 +47,28 @@ class DiskShareAdmissionTest {
         fill();
 
         admission.onMeasured(new Directory("/data", 0, 0), grownBytes);
-        assertThat(admission.admitsAppend(LARGE, MIB)).isFalse();
+        assertThat(admission.admitsAppend(LARGE, MIB, WritePriority.NORMAL)).isFalse();
 
         admission.onMeasured(EMPTY, grownBytes);
-        assertThat(admission.admitsAppend(LARGE, MIB)).isTrue();
+        assertThat(admission.admitsAppend(LARGE, MIB, WritePriority.NORMAL)).isTrue();
         assertThat(admission.admitsPreallocation()).isTrue();
     }
 
+    @Test
+    void ownerAboveItsShareCanEndTransactions() {
+        admission.onMeasured(EMPTY, 0);
+        fill();
+        assertThat(admission.admitsAppend(LARGE, MIB, WritePriority.COPY)).isTrue();
+
+        grownBytes += 8 * MIB;
+
+        assertThat(admission.admitsAppend(LARGE, MIB, WritePriority.COPY)).isFalse();
+        assertThat(admission.admitsAppend(LARGE, 78, WritePriority.MARKER)).isTrue();
+    }
+
     private void fill() {
-        while (grownBytes < EMPTY.freeBytes() && admission.admitsAppend(LARGE, MIB)) {
+        while (grownBytes < EMPTY.freeBytes()
+                && admission.admitsAppend(LARGE, MIB, WritePriority.NORMAL)) {
             grownBytes += MIB;
         }
     }

@@ -4,6 +4,7 @@ package dev.weir.log.compaction;
 import dev.weir.log.LogException;
 import dev.weir.log.compaction.CompactionState.Pass;
 import dev.weir.log.compaction.CompactionState.Swap;
+import dev.weir.log.disk.WritePriority;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.segment.BufferedBatchReader;
 import dev.weir.log.segment.LogSegment;
@@ -64,6 +65,7 @@ public final class CompactionTask implements Runnable {
             LongPredicate producerLastOffsets,
             Optional<AbortedIndex> aborted,
             UncertainAborts uncertainAborts,
+            WritePriority priority,
             long nowMs,
             IntConsumer throttle) {}
 
@@ -152,6 +154,10 @@ public final class CompactionTask implements Runnable {
 
     @Override
     public void run() {
+        parameters.priority().run(this::runStep);
+    }
+
+    private void runStep() {
         var last = pendingSwap;
         pendingSwap = null;
         try {

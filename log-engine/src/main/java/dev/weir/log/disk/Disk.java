@@ -97,6 +97,12 @@ public interface Disk {
         return usableBytes(directory);
     }
 
+    /// Returns whether the last write found more than a quarter of the reserve of a
+    /// [ReservedSpaceDisk] in use. Does not block.
+    default boolean isReserveLow() {
+        return false;
+    }
+
     /// Runs a task whose writes may use the space that a [ReservedSpaceDisk] keeps free. No other
     /// thread may use this disk meanwhile.
     default void runWithReservedSpace(Runnable task) {

@@ -120,6 +120,11 @@ public final class FailStopDisk implements Disk {
     }
 
     @Override
+    public boolean isReserveLow() {
+        return disk.isReserveLow();
+    }
+
+    @Override
     public long grownBytes() {
         return disk.grownBytes();
     }

@@ -68,6 +68,11 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
+    public boolean isReserveLow() {
+        return disk.isReserveLow();
+    }
+
+    @Override
     public long grownBytes() {
         return disk.grownBytes();
     }

@@ -15,9 +15,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /// deleted to free space.
 ///
 /// Growing a file with one of the given suffixes into the reserve throws
-/// [LogException.DiskFullException]. Other files are not restricted. Free space is checked after
-/// every [#CHECK_INTERVAL_BYTES] of growth and after every rejection, so freed space is usable
-/// immediately.
+/// [LogException.DiskFullException], unless the [WritePriority] allows it. Other files are not
+/// restricted. Free space is checked after every [#CHECK_INTERVAL_BYTES] of growth and after every
+/// rejection, so freed space is usable immediately.
 ///
 /// Thread-safe.
 public final class ReservedSpaceDisk extends ForwardingDisk {
@@ -35,6 +35,7 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
     private final AtomicLong grownBytes = new AtomicLong();
 
     private volatile boolean isReserveUsable;
+    private volatile boolean isReserveLow;
 
     /// @param disk the underlying disk
     /// @param reservedBytes the free space to keep for other files
@@ -66,10 +67,15 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
         return Math.max(0, disk.usableBytes(directory) - reservedBytes);
     }
 
-    /// Allows a quarter of the reserve, which leaves enough for the metadata.
+    @Override
+    public boolean isReserveLow() {
+        return isReserveLow;
+    }
+
     @Override
     public long usableBytesForQuarantine(Path directory) {
-        return Math.max(0, disk.usableBytes(directory) - reservedBytes + reservedBytes / 4);
+        return Math.max(
+                0, disk.usableBytes(directory) - WritePriority.COPY.minFreeBytes(reservedBytes));
     }
 
     @Override
@@ -95,12 +101,15 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
             var parent = file.getParent();
             var freeBytes = disk.usableBytes(parent == null ? file : parent);
             var usableBytes = Math.max(0, freeBytes - reservedBytes);
-            if (growthBytes > usableBytes) {
+            var minFreeBytes = WritePriority.current().minFreeBytes(reservedBytes);
+            isReserveLow = freeBytes < WritePriority.COPY.minFreeBytes(reservedBytes);
+            if (growthBytes > freeBytes - minFreeBytes) {
                 allowanceBytes = 0;
                 throw LogException.DiskFullException.nearlyFull(
-                        file, growthBytes, freeBytes, reservedBytes);
+                        file, growthBytes, freeBytes, minFreeBytes);
             }
-            allowanceBytes = Math.min(usableBytes, growthBytes + CHECK_INTERVAL_BYTES);
+            allowanceBytes =
+                    Math.clamp(usableBytes, growthBytes, growthBytes + CHECK_INTERVAL_BYTES);
         }
         allowanceBytes -= growthBytes;
         grownBytes.addAndGet(growthBytes);

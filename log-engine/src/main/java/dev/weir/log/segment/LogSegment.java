@@ -4,6 +4,7 @@ package dev.weir.log.segment;
 import dev.weir.log.LogException;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
+import dev.weir.log.disk.WritePriority;
 import dev.weir.record.RecordBatches;
 
 import org.jspecify.annotations.Nullable;
@@ -350,13 +351,13 @@ public final class LogSegment {
     /// Appends batches with one gathering write, and publishes them to readers.
     ///
     /// If this throws, nothing is published and the file's content after the end is undefined. The
-    /// caller must then seal the segment.
+    /// caller must then seal the segment, unless the write was refused before it began.
     ///
     /// @param batches buffers of one or more complete batches with assigned offsets; their
     ///   positions and limits are not changed
     /// @param bytes the total size of the batches
     /// @param newEndOffset the end offset of the segment after the append
-    public void append(ByteBuffer[] batches, int bytes, long newEndOffset) {
+    public void append(ByteBuffer[] batches, int bytes, long newEndOffset, WritePriority priority) {
         if (sealed) {
             throw new IllegalStateException("cannot append to the sealed segment " + path);
         }
@@ -369,7 +370,7 @@ public final class LogSegment {
         for (var i = 0; i < sources.length; i++) {
             sources[i] = batches[i].duplicate();
         }
-        file.write(position, sources);
+        priority.run(() -> file.write(position, sources));
         var at = position;
         for (var batch : batches) {
             for (var view : RecordBatches.in(batch)) {

@@ -99,4 +99,24 @@ class ReservedSpaceDiskTest {
         assertThatThrownBy(() -> file.write(0, ByteBuffer.allocate(STEP)))
                 .isInstanceOf(LogException.DiskFullException.class);
     }
+
+    @Test
+    void eachPriorityHasSpaceThatLowerOnesCannotUseAndAQuarterStaysFree() {
+        var file = disk.create(HOME.resolve("0.log"));
+        Runnable fill =
+                () -> {
+                    while (true) {
+                        file.write(file.sizeBytes(), ByteBuffer.allocate(500));
+                    }
+                };
+
+        for (var priority : WritePriority.values()) {
+            long before = file.sizeBytes();
+            assertThatThrownBy(() -> priority.run(fill))
+                    .isInstanceOf(LogException.DiskFullException.class);
+            assertThat(file.sizeBytes()).as("%s", priority).isGreaterThan(before);
+        }
+
+        assertThat(simulated.usableBytes(HOME)).isEqualTo(RESERVED / 4);
+    }
 }

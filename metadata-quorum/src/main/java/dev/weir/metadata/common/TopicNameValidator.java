@@ -14,6 +14,9 @@ public final class TopicNameValidator {
     /// The internal topic that stores the audit log.
     public static final String AUDIT_TOPIC = "__weir_audit";
 
+    /// The internal topic that stores the state of the group coordinators.
+    public static final String CONSUMER_OFFSETS_TOPIC = "__consumer_offsets";
+
     /// The internal topic that stores the state of the transaction coordinators.
     public static final String TRANSACTION_STATE_TOPIC = "__transaction_state";
 
@@ -21,7 +24,7 @@ public final class TopicNameValidator {
     /// start with `__`, because connectors create such topics.
     private static final Set<String> INTERNAL =
             Set.of(
-                    "__consumer_offsets",
+                    CONSUMER_OFFSETS_TOPIC,
                     TRANSACTION_STATE_TOPIC,
                     "__share_group_state",
                     AUDIT_TOPIC);

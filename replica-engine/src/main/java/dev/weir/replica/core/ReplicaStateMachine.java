@@ -244,6 +244,17 @@ public final class ReplicaStateMachine {
                 : 0;
     }
 
+    /// Returns whether the applied metadata has fewer in-sync replicas than a commit needs.
+    public boolean isBelowMinIsr() {
+        return committed.isr().size() < committed.minIsr(context.config());
+    }
+
+    /// Returns whether this replica leads, but can commit nothing, not even a marker, until its
+    /// followers have disk space.
+    public boolean isBlockedByFullFollowers() {
+        return epochState instanceof LeaderState leader && leader.checkFullDisks() != null;
+    }
+
     /// Returns whether this replica is a follower whose current replication session is `session`.
     public boolean isFollowingIn(ReplicationSessionId session) {
         return epochState instanceof FollowerState follower && follower.isCurrent(session);

@@ -361,6 +361,11 @@ public final class LocalPartition implements Partition {
     }
 
     @Override
+    public boolean isDiskReserveLow() {
+        return log.isDiskReserveLow();
+    }
+
+    @Override
     public long segmentHeapBytes() {
         return log.segmentHeapBytes();
     }

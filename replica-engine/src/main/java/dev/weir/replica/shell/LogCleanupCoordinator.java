@@ -34,6 +34,7 @@ final class LogCleanupCoordinator {
     ///
     /// @param deletedEnd the end of the records deleted on request, exclusive
     /// @param removableEnd the limit for retention, exclusive
+    /// @param keepsOpenTransactions whether retention also stops at the last stable offset
     /// @param committedEnd the limit for compaction, exclusive
     /// @param expiryMs the wall-clock time against which ages are measured; empty if the clock is
     ///   not trusted
@@ -44,13 +45,16 @@ final class LogCleanupCoordinator {
     boolean maybeStart(
             long deletedEnd,
             long removableEnd,
+            boolean keepsOpenTransactions,
             long committedEnd,
             OptionalLong expiryMs,
             boolean mayRemoveTombstones,
             int firstCompleteEpoch,
             int reopenedEpoch) {
         // At time 0 nothing has expired, but size-based retention still applies.
-        var hasAdvanced = retention.advanceLogStart(deletedEnd, removableEnd, expiryMs.orElse(0));
+        var hasAdvanced =
+                retention.advanceLogStart(
+                        deletedEnd, removableEnd, keepsOpenTransactions, expiryMs.orElse(0));
         // Compaction needs a trusted clock, because it removes tombstones by age.
         expiryMs.ifPresent(
                 wallMs ->

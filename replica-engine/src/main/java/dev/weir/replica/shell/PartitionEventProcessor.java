@@ -254,6 +254,10 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         }
         step(event);
         currentPush = null;
+        if (!appends.isEmpty() && isOutOfSpace()) {
+            // A marker would be rejected together with the batches that follow it in this turn.
+            writeAppends();
+        }
         if (closed) {
             pushStreams.stopAll();
             cleanup.cancel();
@@ -442,6 +446,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         if (cleanup.maybeStart(
                 state.deletedEndOffset(),
                 replica.removableEnd(),
+                !replica.isBlockedByFullFollowers(),
                 committedEnd,
                 expiryMs,
                 allInSync,
@@ -552,7 +557,10 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                     append(
                             () ->
                                     log.appendReplicated(
-                                                    batches.buffer(), pushedHighWatermark, wallMs())
+                                                    batches.buffer(),
+                                                    pushedHighWatermark,
+                                                    replica.isBelowMinIsr(),
+                                                    wallMs())
                                             .endOffset());
         } finally {
             releasePush();

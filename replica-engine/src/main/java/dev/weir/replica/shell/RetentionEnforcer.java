@@ -53,9 +53,11 @@ final class RetentionEnforcer {
     /// @param deletedEnd the end of the records deleted on request, exclusive
     /// @param removableEnd the exclusive limit; records at or above it are always kept
     /// @return whether the log start offset advanced
-    boolean advanceLogStart(long deletedEnd, long removableEnd, long wallMs) {
+    boolean advanceLogStart(
+            long deletedEnd, long removableEnd, boolean keepsOpenTransactions, long wallMs) {
         long before = log.logStartOffset();
-        long start = log.retentionStartOffset(deletedEnd, removableEnd, wallMs);
+        long start =
+                log.retentionStartOffset(deletedEnd, removableEnd, keepsOpenTransactions, wallMs);
         if (start == before) {
             return false;
         }

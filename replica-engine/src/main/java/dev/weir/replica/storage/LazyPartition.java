@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -94,6 +95,11 @@ final class LazyPartition implements Partition {
 
     boolean hasFiles() {
         return hasFiles;
+    }
+
+    @Override
+    public boolean isDiskReserveLow() {
+        return delegate.state() == Future.State.SUCCESS && delegate.resultNow().isDiskReserveLow();
     }
 
     @Override

@@ -60,6 +60,9 @@ public interface CoordinatorShard<E, F extends CoordinatorShard.Effect, R> {
     /// @param image at least as new as the image on which any replayed record is based
     void onLoaded(ClusterImage image, CoordinatorTimestamp time);
 
+    /// Reports, before each event, whether the disk is full and its reserve is running low.
+    default void setDiskReserveLow(boolean isLow) {}
+
     /// Handles an event.
     void handle(E event, CoordinatorTimestamp time);
 

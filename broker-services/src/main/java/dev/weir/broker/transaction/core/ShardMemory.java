@@ -5,6 +5,8 @@ import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -18,7 +20,17 @@ final class ShardMemory {
     /// At least the size of a new id with the longest name, client and owner.
     private static final int MAX_NEW_ID_BYTES = 4_500;
 
+    /// How much each user or address may add while the disk's reserve is low. Compaction cannot
+    /// free the space of new ids and participants, and open transactions need it for their
+    /// decisions.
+    private static final int MAX_LOW_DISK_GROWTH_BYTES = 64 << 10;
+
     private final FairShare share;
+
+    /// The positive growth of each user or address since the reserve became low, in bytes.
+    private final Map<ResourceOwner, Long> lowDiskGrowth = new HashMap<>();
+
+    private boolean isDiskReserveLow;
 
     ShardMemory(long limitBytes) {
         share = new FairShare(limitBytes);
@@ -33,14 +45,36 @@ final class ShardMemory {
         if (bytes != 0) {
             share.add(owner, bytes);
         }
+        if (isDiskReserveLow
+                && lowDiskGrowth.merge(owner.withoutClientId(), bytes, Long::sum) <= 0) {
+            lowDiskGrowth.remove(owner.withoutClientId());
+        }
+    }
+
+    boolean isDiskReserveLow() {
+        return isDiskReserveLow;
+    }
+
+    void setDiskReserveLow(boolean isLow) {
+        isDiskReserveLow = isLow;
+        if (!isLow) {
+            lowDiskGrowth.clear();
+        }
+    }
+
+    private boolean fitsOnDisk(ResourceOwner owner, long bytes) {
+        return !isDiskReserveLow
+                || bytes == 0
+                || lowDiskGrowth.getOrDefault(owner.withoutClientId(), 0L) + bytes
+                        <= MAX_LOW_DISK_GROWTH_BYTES;
     }
 
     boolean admitsNewId(ResourceOwner owner, long bytes) {
-        return share.admitsNewItem(owner, bytes);
+        return fitsOnDisk(owner, bytes) && share.admitsNewItem(owner, bytes);
     }
 
     boolean admitsGrowth(ResourceOwner owner, long bytes) {
-        return share.admits(owner, bytes);
+        return fitsOnDisk(owner, bytes) && share.admits(owner, bytes);
     }
 
     /// Returns the owner of an existing id after `caller` has initialized it. This never fails. If
@@ -51,6 +85,11 @@ final class ShardMemory {
 
     /// Returns the result of a request that the owner's share has no room for.
     TransactionResult.Overloaded refusal(ResourceOwner owner) {
+        if (isDiskReserveLow) {
+            return new TransactionResult.Overloaded(
+                    "disk space for new transactional ids and participants",
+                    "free space on the disk of the transaction coordinator");
+        }
         return new TransactionResult.Overloaded(
                 "memory for transactional ids in one partition of __transaction_state: "
                         + share.describe(owner, "bytes"),

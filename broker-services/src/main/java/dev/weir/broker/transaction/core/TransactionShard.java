@@ -130,6 +130,11 @@ public final class TransactionShard
     }
 
     @Override
+    public void setDiskReserveLow(boolean isLow) {
+        context.memory().setDiskReserveLow(isLow);
+    }
+
+    @Override
     public void handle(TransactionEvent event, CoordinatorTimestamp time) {
         context.setTime(time);
         switch (event) {
@@ -171,6 +176,9 @@ public final class TransactionShard
                 TransactionalIdCoordinator.baseBytes(init.transactionalId(), init.client(), owner);
         if (context.memory().admitsNewId(owner, bytes)) {
             add(TransactionalIdCoordinator.create(init, context));
+        } else if (context.memory().isDiskReserveLow()) {
+            // Only a write finds out that the disk has space again.
+            context.respondProven(init.callId(), context.memory().refusal(owner));
         } else {
             context.respond(init.callId(), context.memory().refusal(owner));
         }

@@ -91,6 +91,19 @@ class TransactionShardLimitsTest {
                 .isInstanceOf(TransactionEffect.Response.class);
     }
 
+    @Test
+    void ownerAddsFewIdsWhileTheDiskReserveIsLow() {
+        shard.setDiskReserveLow(true);
+        for (int i = 0; i < 200; i++) {
+            init("id-" + i);
+        }
+
+        assertThat(shard.statistics().idCount()).isBetween(50, 100);
+        assertThat(init("id-0")).isInstanceOf(TransactionResult.Initialized.class);
+        shard.setDiskReserveLow(false);
+        assertThat(init("new")).isInstanceOf(TransactionResult.Initialized.class);
+    }
+
     private void advanceTo(long nowMs) {
         time = new CoordinatorTimestamp(nowMs, nowMs, true);
         shard.tick(time);

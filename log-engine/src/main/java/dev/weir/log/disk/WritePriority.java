@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.disk;
+
+/// Determines how much of the reserve of a [ReservedSpaceDisk] a write may use (ADR 0047).
+///
+/// Each priority has a part that the lower ones cannot use up. The last quarter of the reserve
+/// stays free for the metadata.
+public enum WritePriority {
+    /// The records of clients, the journal and preallocation.
+    NORMAL(0),
+    /// A copy of records that are already stored: for the quarantine, or by a follower without
+    /// which a transaction cannot end.
+    COPY(4),
+    /// An append to `__consumer_offsets`.
+    GROUP_STATE(6),
+    /// An append to `__transaction_state`.
+    TRANSACTION_STATE(9),
+    /// An append of transaction markers. Each needs an earlier record of its transaction.
+    MARKER(11),
+    /// The compaction of a coordinator's log, which gives space back to the reserve.
+    STATE_COMPACTION(12);
+
+    private static final ScopedValue<WritePriority> CURRENT = ScopedValue.newInstance();
+
+    private final int sixteenths;
+
+    WritePriority(int sixteenths) {
+        this.sixteenths = sixteenths;
+    }
+
+    /// Runs a task on the calling thread, whose writes have this priority until it returns. Calls
+    /// must not be nested.
+    public void run(Runnable task) {
+        if (this == NORMAL) {
+            task.run();
+        } else {
+            ScopedValue.where(CURRENT, this).run(task);
+        }
+    }
+
+    static WritePriority current() {
+        return CURRENT.orElse(NORMAL);
+    }
+
+    /// Returns the bytes of a reserve that a write of this priority must leave free.
+    long minFreeBytes(long reservedBytes) {
+        return reservedBytes - reservedBytes * sixteenths / 16;
+    }
+}
