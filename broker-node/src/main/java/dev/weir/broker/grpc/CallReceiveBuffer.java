@@ -2,6 +2,7 @@
 package dev.weir.broker.grpc;
 
 import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.ArrivalMonitor;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.OverloadErrors;
@@ -28,6 +29,9 @@ import java.util.function.Consumer;
 /// closed, and a unary call is rejected. A stream is reset only if its initial window does not fit,
 /// or if its client stalls a message while others wait for the memory.
 ///
+/// A message above the size limit is rejected before gRPC sees its length. gRPC would reset a call
+/// that has already sent a response, which the client sees as `CANCELLED` without a cause.
+///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class CallReceiveBuffer {
 
@@ -38,6 +42,7 @@ final class CallReceiveBuffer {
     private final Channel channel;
     private final GrpcHttp2ConnectionHandler http2;
     private final Http2Stream stream;
+    private final int maxMessageBytes;
     private final GrpcMessageScanner scanner = new GrpcMessageScanner();
 
     /// Null before the caller is known and after the call has ended.
@@ -53,7 +58,6 @@ final class CallReceiveBuffer {
     private long waitingBytes;
 
     private @Nullable Message message;
-    private @Nullable Consumer<ApiError> onRejected;
     private boolean isRejected;
     private boolean isEnded;
     private Runnable endAction = () -> {};
@@ -63,12 +67,18 @@ final class CallReceiveBuffer {
             MemoryBudget messages,
             ReceiveWindow window,
             ReceiveBufferAccount rest,
-            boolean isUnary) {}
+            boolean isUnary,
+            Consumer<ApiError> onRejected) {}
 
-    CallReceiveBuffer(Channel channel, GrpcHttp2ConnectionHandler http2, Http2Stream stream) {
+    CallReceiveBuffer(
+            Channel channel,
+            GrpcHttp2ConnectionHandler http2,
+            Http2Stream stream,
+            int maxMessageBytes) {
         this.channel = channel;
         this.http2 = http2;
         this.stream = stream;
+        this.maxMessageBytes = maxMessageBytes;
     }
 
     /// Runs `task` on the connection's event loop.
@@ -90,19 +100,20 @@ final class CallReceiveBuffer {
     }
 
     /// Starts charging; see [PartialRequestLimiter#track].
-    void start(GrpcReceiveBudgets budgets, @Nullable Consumer<ApiError> rejection) {
+    void start(GrpcReceiveBudgets budgets, boolean isUnary, Consumer<ApiError> onRejected) {
         if (isEnded) {
             return;
         }
-        boolean isUnary = rejection != null;
-        onRejected = deliveredBytes == 0 ? rejection : null;
         charges =
                 new Charges(
                         budgets.messages(),
                         new ReceiveWindow(channel, http2, stream, budgets.windows()),
                         new ReceiveBufferAccount(isUnary ? budgets.messages() : budgets.buffers()),
-                        isUnary);
-        chargeMessage();
+                        isUnary,
+                        onRejected);
+        if (checkSize()) {
+            chargeMessage();
+        }
         var _ = chargeRest();
     }
 
@@ -122,9 +133,39 @@ final class CallReceiveBuffer {
     }
 
     /// Must be called before gRPC gets a frame, because gRPC then refills the window.
-    void beforeFrame(ByteBuf data) {
+    ///
+    /// @return false if the call has been rejected, and the frame must be discarded
+    boolean beforeFrame(ByteBuf data) {
         scanner.scan(data);
+        if (!checkSize()) {
+            return false;
+        }
         chargeMessage();
+        return true;
+    }
+
+    /// Rejects the call and returns false if it has announced a message above the limit.
+    private boolean checkSize() {
+        if (charges == null || scanner.maxLength() <= maxMessageBytes) {
+            return true;
+        }
+        isRejected = true;
+        charges.onRejected().accept(tooLarge("has " + scanner.maxLength() + " bytes, which is"));
+        return false;
+    }
+
+    /// Returns the error for a compressed message that exceeds the limit. Its size is unknown,
+    /// because decompression stops there.
+    ApiError tooLargeAfterDecompression() {
+        return tooLarge("decompresses to");
+    }
+
+    private ApiError tooLarge(String size) {
+        return ApiError.of(
+                        ErrorReason.MESSAGE_TOO_LARGE,
+                        "the request %s more than the limit of %d bytes (grpc.max.message.bytes); split it into several"
+                                .formatted(size, maxMessageBytes))
+                .with("limit", maxMessageBytes);
     }
 
     /// Charges what remains of a frame after gRPC has got it.
@@ -136,10 +177,10 @@ final class CallReceiveBuffer {
             return;
         }
         isRejected = true;
-        if (onRejected == null) {
+        if (!current.isUnary() || deliveredBytes > 0) {
             throw reset("no memory for the received messages");
         }
-        onRejected.accept(OverloadErrors.ofMemory(current.messages()));
+        current.onRejected().accept(OverloadErrors.ofMemory(current.messages()));
     }
 
     void onMessageStarted() {
@@ -149,7 +190,6 @@ final class CallReceiveBuffer {
 
     void onMessageDelivered(long wireBytes) {
         isReading = false;
-        onRejected = null;
         deliveredBytes += GrpcMessageScanner.PREFIX_BYTES + wireBytes;
         endMessage();
         if (charges != null) {

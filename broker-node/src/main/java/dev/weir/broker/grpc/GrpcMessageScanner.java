@@ -17,6 +17,7 @@ final class GrpcMessageScanner {
     private long messageEnd;
     private int prefixBytes;
     private int length;
+    private long maxLength;
 
     /// Scans the readable bytes without consuming them.
     void scan(ByteBuf bytes) {
@@ -30,8 +31,14 @@ final class GrpcMessageScanner {
                 prefixBytes = 0;
                 messageStart = messageEnd;
                 messageEnd += PREFIX_BYTES + Integer.toUnsignedLong(length);
+                maxLength = Math.max(maxLength, Integer.toUnsignedLong(length));
             }
         }
+    }
+
+    /// Returns the largest length in a prefix so far, in bytes.
+    long maxLength() {
+        return maxLength;
     }
 
     long receivedBytes() {

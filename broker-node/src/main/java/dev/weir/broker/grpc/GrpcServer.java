@@ -232,7 +232,7 @@ public final class GrpcServer implements AutoCloseable {
                 .keepAliveTimeout(listener.keepAliveTimeoutMs(), TimeUnit.MILLISECONDS);
         if (listener.peerType() == PeerType.CLIENTS) {
             applyClientLimits(builder);
-            builder.addStreamTracerFactory(new PartialRequestLimiter());
+            builder.addStreamTracerFactory(new PartialRequestLimiter(listener.maxMessageBytes()));
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.grpc;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -16,6 +17,7 @@ import dev.weir.broker.limits.ParsedRequestLimits;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.client.net.SingleCopyMarshaller;
 
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
@@ -26,6 +28,9 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -60,6 +65,9 @@ public final class ParsedRequestLimiter<Q, A>
     /// error, so it passes this to the listener.
     private final Q rejectedMarker;
 
+    /// Like [#rejectedMarker], for a message that exceeds the size limit when it is decompressed.
+    private final Q oversizedMarker;
+
     @SuppressWarnings("unchecked") // A message's builder builds the same type.
     private ParsedRequestLimiter(
             ServerMethodDefinition<Q, A> method, MemoryBudget budget, GrpcReceiveBudgets buffers) {
@@ -70,6 +78,7 @@ public final class ParsedRequestLimiter<Q, A>
         this.maxParts = ParsedRequestLimits.maxParts(budget);
         var empty = (Message) marshaller.parse(InputStream.nullInputStream());
         this.rejectedMarker = (Q) empty.newBuilderForType().build();
+        this.oversizedMarker = (Q) empty.newBuilderForType().build();
     }
 
     /// Returns a copy of `service` with a limiter on each method.
@@ -115,6 +124,11 @@ public final class ParsedRequestLimiter<Q, A>
             return countParts(CodedInputStream.newInstance(bytes), type) > maxParts
                     ? rejectedMarker
                     : parse(bytes);
+        } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+                return oversizedMarker;
+            }
+            throw e;
         } catch (IOException e) {
             throw Status.INTERNAL
                     .withDescription("Invalid protobuf byte sequence")
@@ -168,19 +182,54 @@ public final class ParsedRequestLimiter<Q, A>
         if (!PartialRequestLimiter.tryAdmitCall(received.connections())) {
             return CallerInterceptor.reject(call, OverloadErrors.ofCalls());
         }
-        var listener = new Listener(call, budget.forOwner(owner), handler.startCall(call, headers));
+        var shared = new RejectableCall<>(call);
+        var listener =
+                new Listener(shared, budget.forOwner(owner), handler.startCall(shared, headers));
         PartialRequestLimiter.track(
                 received,
-                call.getMethodDescriptor().getType().clientSendsOneMessage()
-                        ? listener::reject
-                        : null);
+                call.getMethodDescriptor().getType().clientSendsOneMessage(),
+                listener::reject);
         return listener;
+    }
+
+    /// A call that the event loop can close while its handler responds on another thread. The first
+    /// close decides the status.
+    private static final class RejectableCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+
+        @GuardedBy("this")
+        private boolean isClosed;
+
+        RejectableCall(ServerCall<Q, A> call) {
+            super(call);
+        }
+
+        @Override
+        public synchronized void sendHeaders(Metadata headers) {
+            if (!isClosed) {
+                super.sendHeaders(headers);
+            }
+        }
+
+        /// Fails on a closed call, so that the sender releases the message.
+        @Override
+        public synchronized void sendMessage(A message) {
+            super.sendMessage(message);
+        }
+
+        @Override
+        public synchronized void close(Status status, Metadata trailers) {
+            if (!isClosed) {
+                isClosed = true;
+                super.close(status, trailers);
+            }
+        }
     }
 
     private final class Listener extends SimpleForwardingServerCallListener<Q> {
 
         private final ServerCall<Q, A> call;
         private final MemoryBudget share;
+        private final @Nullable CallReceiveBuffer buffer = PartialRequestLimiter.currentBuffer();
         private long countedBytes;
         private boolean isRejected;
 
@@ -210,6 +259,8 @@ public final class ParsedRequestLimiter<Q, A>
                                         "the request has more than %d fields and list elements; split it into several"
                                                 .formatted(maxParts))
                                 .with("limit", maxParts));
+            } else if (request == oversizedMarker) {
+                reject(Objects.requireNonNull(buffer).tooLargeAfterDecompression());
             } else if (tryCount((Message) request)) {
                 super.onMessage(request);
             } else {

@@ -43,6 +43,13 @@ final class PartialRequestLimiter extends ServerStreamTracer.Factory {
     private static final AttributeKey<DataListener> LISTENER =
             AttributeKey.valueOf("weir-data-listener");
 
+    private final int maxMessageBytes;
+
+    /// @param maxMessageBytes the server's maximum size of an inbound message
+    PartialRequestLimiter(int maxMessageBytes) {
+        this.maxMessageBytes = maxMessageBytes;
+    }
+
     /// Charges the state of the current call to `budget` until the call ends.
     ///
     /// @return false if it does not fit; the call must then be rejected
@@ -62,13 +69,13 @@ final class PartialRequestLimiter extends ServerStreamTracer.Factory {
     /// Starts charging the bytes of the current call. Does nothing on a server without this
     /// factory.
     ///
-    /// @param onRejected closes a unary call whose message does not fit; run at most once, on the
-    ///   call's event loop. Null for a stream, which waits instead
-    static void track(GrpcReceiveBudgets budgets, @Nullable Consumer<ApiError> onRejected) {
+    /// @param onRejected closes a call whose message is too large, or a unary call whose message
+    ///   does not fit in memory; run at most once, on the call's event loop
+    static void track(GrpcReceiveBudgets budgets, boolean isUnary, Consumer<ApiError> onRejected) {
         var tracer = TRACER.get();
         var buffer = tracer == null ? null : tracer.buffer;
         if (buffer != null) {
-            buffer.execute(() -> buffer.start(budgets, onRejected));
+            buffer.execute(() -> buffer.start(budgets, isUnary, onRejected));
         }
     }
 
@@ -130,13 +137,13 @@ final class PartialRequestLimiter extends ServerStreamTracer.Factory {
         }
 
         /// Creates the buffer of the stream whose headers are being processed.
-        @Nullable CallReceiveBuffer attach(Channel channel) {
+        @Nullable CallReceiveBuffer attach(Channel channel, int maxMessageBytes) {
             var connection = http2.connection();
             var stream = connection.stream(connection.remote().lastStreamCreated());
             if (stream == null) {
                 return null;
             }
-            var buffer = new CallReceiveBuffer(channel, http2, stream);
+            var buffer = new CallReceiveBuffer(channel, http2, stream, maxMessageBytes);
             stream.setProperty(bufferKey, buffer);
             return buffer;
         }
@@ -159,7 +166,9 @@ final class PartialRequestLimiter extends ServerStreamTracer.Factory {
                 return sizeBytes + padding;
             }
             boolean mayStay = sizeBytes > MAX_UNCOPIED_BYTES || buffer.bufferedBytes() > 0;
-            buffer.beforeFrame(data);
+            if (!buffer.beforeFrame(data)) {
+                return sizeBytes + padding;
+            }
             // A call with a small window must not retain the whole buffer of a socket read.
             var frame =
                     mayStay && !isLast && buffer.reservedBytes() < ReceiveWindow.MAX_BYTES
@@ -179,7 +188,7 @@ final class PartialRequestLimiter extends ServerStreamTracer.Factory {
     }
 
     /// gRPC reads the messages of a call on its event loop.
-    private static final class Tracer extends ServerStreamTracer {
+    private final class Tracer extends ServerStreamTracer {
 
         private volatile @Nullable CallReceiveBuffer buffer;
         private volatile boolean isFree;
@@ -195,7 +204,7 @@ final class PartialRequestLimiter extends ServerStreamTracer.Factory {
             if (channel != null) {
                 var listener = DataListener.of(channel);
                 isFree = listener.http2.connection().numActiveStreams() <= FREE_CALLS;
-                buffer = listener.attach(channel);
+                buffer = listener.attach(channel, maxMessageBytes);
             }
         }
 

@@ -48,7 +48,7 @@ final class ErrorsDocGenerator {
                 - `IDLE_STREAM` and `NODE_STOPPING`.
                 - An error that rejects the stream when it is opened, such as `NODE_NOT_READY`, `NODE_OVERLOADED` or `WRONG_CLUSTER`.
                 - `INVALID_REQUEST`, if the node cannot tell which request on the stream caused the error.
-                - `MESSAGE_TOO_LARGE`, if a message has too many fields and list elements to be parsed.
+                - `MESSAGE_TOO_LARGE`, if a message exceeds `grpc.max.message.bytes` or has too many fields and list elements.
 
                 ## When to retry
 
@@ -113,7 +113,7 @@ final class ErrorsDocGenerator {
 
                 | Input | Result |
                 |---|---|
-                | A message larger than `grpc.max.message.bytes`, before or after decompression | The call ends with `RESOURCE_EXHAUSTED`. |
+                | A message larger than `grpc.max.message.bytes` that arrives while the call's credentials are being checked | The call may end with `RESOURCE_EXHAUSTED` instead of `MESSAGE_TOO_LARGE`. |
                 | An unknown service or method | The call ends with `UNIMPLEMENTED`. |
                 | Bytes that are not a valid protobuf message | The call ends with `INTERNAL` or `CANCELLED`. |
                 | Headers larger than 8 KiB, or 24 KiB if tokens are enabled | The stream or the connection is closed. |

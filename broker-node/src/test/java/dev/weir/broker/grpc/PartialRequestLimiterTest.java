@@ -35,6 +35,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.util.List;
@@ -62,7 +64,8 @@ class PartialRequestLimiterTest {
     /// Accepts appends, and reads a stream only when the test says so.
     private static final class PausedService extends ProduceServiceGrpc.ProduceServiceImplBase {
 
-        final List<ServerCallStreamObserver<?>> streams = new CopyOnWriteArrayList<>();
+        final List<ServerCallStreamObserver<ProduceResponse>> streams =
+                new CopyOnWriteArrayList<>();
         final AtomicInteger received = new AtomicInteger();
         final CompletableFuture<Void> cancelled = new CompletableFuture<>();
 
@@ -239,6 +242,31 @@ class PartialRequestLimiterTest {
         assertThat(append(700_000)).isNotNull();
     }
 
+    @ParameterizedTest
+    @CsvSource({"identity, has 20000015 bytes", "gzip, decompresses to"})
+    void oversizedMessageEndsAStreamThatHasRespondedWithSizeAndLimit(String codec, String size) {
+        var call = openStream(CallOptions.DEFAULT.withCompression(codec));
+        call.request(1);
+        await("the stream").until(() -> !service.streams.isEmpty());
+        service.streams.getFirst().onNext(ProduceResponse.getDefaultInstance());
+        service.streams.getFirst().request(1);
+
+        send(call, 1, 20_000_000);
+
+        assertThat(closed.join().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        assertThat(closed.join().getDescription()).contains(size, "limit of 4194304 bytes");
+        service.cancelled.join();
+        assertThat(service.received).hasValue(0);
+        assertThat(append(10)).isNotNull();
+    }
+
+    @Test
+    void rejectsAnOversizedUnaryRequestWithSizeAndLimit() {
+        assertThatThrownBy(() -> append(5_000_000))
+                .hasMessageContainingAll(
+                        "5000015 bytes", "4194304 bytes", "grpc.max.message.bytes");
+    }
+
     @Test
     void acceptsARequestWhileAnotherOwnerHoldsItsWholeShare() {
         var other = ResourceOwner.user("other");
@@ -259,7 +287,11 @@ class PartialRequestLimiterTest {
     }
 
     private ClientCall<ProduceRequest, ProduceResponse> openStream() {
-        var call = channel.newCall(ProduceServiceGrpc.getProduceMethod(), CallOptions.DEFAULT);
+        return openStream(CallOptions.DEFAULT);
+    }
+
+    private ClientCall<ProduceRequest, ProduceResponse> openStream(CallOptions options) {
+        var call = channel.newCall(ProduceServiceGrpc.getProduceMethod(), options);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override

@@ -177,9 +177,7 @@ public enum ErrorReason {
             "Retry the call on this node or another one."),
     MESSAGE_TOO_LARGE(
             Retry.NO,
-            "A record, batch or message is larger than `limit` bytes. (gRPC itself rejects a"
-                    + " message above the transport's limit, so such a call fails without this"
-                    + " reason.)",
+            "A record, batch or message is larger than `limit` bytes.",
             "Send smaller records or batches. `GetServerInfo` returns the limits."),
     CREDIT_OVERRUN(
             Retry.YES,
