@@ -177,6 +177,8 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
                     "topic owners, blocking users, request quotas and narrower permissions";
             case FeatureLevelSet.RECOVERY_LEVEL ->
                     "detecting restored metadata and torn logs, and acknowledging losses";
+            case FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL ->
+                    "overlapping transactions, the empty group id, and wider configuration ranges";
             default -> "the features that the changelog lists for it";
         };
     }

@@ -106,6 +106,9 @@ class DataDirectoryIT {
                 assertTopics(node, admin);
                 assertTransactions(node, admin);
                 assertGroups(admin);
+                if (archive.featureLevel() >= FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL) {
+                    assertOverlappingOffsets(admin);
+                }
                 assertSecurityMetadata(admin);
                 assertLoginsAndAcls(node);
             }
@@ -165,6 +168,15 @@ class DataDirectoryIT {
         assertThat(admin.listGroupOffsets("classic", List.of())).containsOnly(entry(orders, 2L));
         assertThat(admin.listGroupOffsets("transactional", List.of()))
                 .containsOnly(entry(orders, 3L));
+    }
+
+    /// These transactions have no records, so only their pending offsets show that they are open.
+    private static void assertOverlappingOffsets(Admin admin) {
+        for (var id : List.of("pool-1", "pool-3")) {
+            awaitState(admin, id, TransactionState.TRANSACTION_STATE_OPEN);
+            assertThat(admin.abortTransaction(id)).isPresent();
+        }
+        assertThat(admin.listGroupOffsets("pool", List.of()).values()).containsExactly(2L);
     }
 
     /// The records of alice are in the snapshot, and those of bob are in the log after it.

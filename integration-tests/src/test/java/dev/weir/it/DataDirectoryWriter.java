@@ -124,7 +124,8 @@ final class DataDirectoryWriter {
             createTopic(client, "outbox", Map.of());
             commitInGrpcGroup(client);
         }
-        var open = writeTransactions();
+        var open = new ArrayList<>(List.of(writeTransactions()));
+        open.addAll(writeOverlappingOffsets());
         try (var producer = node.kafkaProducer(Map.of("linger.ms", 0))) {
             // The first append flushes the new segment. The second goes to the journal, and the
             // node is killed before it flushes the segment again, about a second later.
@@ -132,7 +133,7 @@ final class DataDirectoryWriter {
             send(producer, "outbox", "key", JOURNALED_VALUE);
             node.process().kill();
         } finally {
-            open.close(Duration.ZERO);
+            open.forEach(producer -> producer.close(Duration.ZERO));
         }
         discardJournaledBatch();
         replaceBootId();
@@ -216,8 +217,29 @@ final class DataDirectoryWriter {
         }
     }
 
+    /// Sends offsets 1 to 3 of one partition in three transactions, and commits only the second.
+    private List<KafkaProducer<String, String>> writeOverlappingOffsets() {
+        var producers = new ArrayList<KafkaProducer<String, String>>();
+        try (var consumer = node.kafkaConsumer(Map.of("group.id", "pool"))) {
+            for (int offset = 1; offset <= 3; offset++) {
+                var producer = beginTransaction("pool-" + offset);
+                producer.sendOffsetsToTransaction(ordersOffset(offset), consumer.groupMetadata());
+                producers.add(producer);
+            }
+        }
+        producers.get(1).commitTransaction();
+        return producers;
+    }
+
     private KafkaProducer<String, String> beginTransaction(
             String id, ConsumerGroupMetadata group, long offset) throws Exception {
+        var producer = beginTransaction(id);
+        send(producer, "payments", "key", id);
+        producer.sendOffsetsToTransaction(ordersOffset(offset), group);
+        return producer;
+    }
+
+    private KafkaProducer<String, String> beginTransaction(String id) {
         var producer =
                 node.kafkaProducer(
                         Map.of(
@@ -225,8 +247,6 @@ final class DataDirectoryWriter {
                                 "transaction.timeout.ms", TRANSACTION_TIMEOUT_MS));
         producer.initTransactions();
         producer.beginTransaction();
-        send(producer, "payments", "key", id);
-        producer.sendOffsetsToTransaction(ordersOffset(offset), group);
         return producer;
     }
 

@@ -41,7 +41,12 @@ final class SimPartitionController {
     /// The partitions that may not have a leader at present.
     private final Set<TopicIdPartition> suspended = new TreeSet<>();
 
-    private ClusterImage latest = ClusterImage.EMPTY;
+    private ClusterImage latest =
+            ClusterImage.EMPTY.with(
+                    List.of(
+                            new FeatureLevelSet(
+                                    FeatureLevelSet.WEIR_VERSION,
+                                    FeatureLevelSet.MAX_WEIR_VERSION_LEVEL)));
 
     SimPartitionController(TransactionSimulation simulation) {
         this.simulation = simulation;

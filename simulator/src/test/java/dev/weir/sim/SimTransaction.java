@@ -54,6 +54,9 @@ final class SimTransaction {
 
     final BitSet storedBatches = new BitSet();
 
+    /// The number of requests with its offset, including retries.
+    int offsetRequests;
+
     boolean hasWrites;
     boolean isOffsetAcknowledged;
     boolean hasOffsetEnded;

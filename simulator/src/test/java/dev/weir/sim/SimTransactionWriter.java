@@ -159,7 +159,7 @@ final class SimTransactionWriter {
             return;
         }
         var transaction = progress.transaction;
-
+        transaction.offsetRequests++;
         var connection = connection(TransactionSimulation.GROUPS_PARTITION);
         connection.call(
                 connection.submit(
@@ -192,7 +192,7 @@ final class SimTransactionWriter {
                 });
     }
 
-    /// Sometimes commits another offset while one is pending, which the transaction must replace.
+    /// Sometimes commits another offset while one is pending, which the transaction must keep.
     private void commitWithoutTransaction(SimTransaction.Input input) {
         if (input.group().equals(CommittedGroupOffsets.STANDALONE_GROUP)
                 && simulation.isFaulty(500)) {

@@ -182,7 +182,7 @@ final class SimTransactionalProducer {
                         Objects.requireNonNull(identity),
                         Objects.requireNonNull(firstIdentity),
                         protocol == Protocol.LEGACY);
-        transaction.input = member.isPresent() ? member.get().poll() : standaloneInput();
+        transaction.input = member.flatMap(SimTransformingMember::poll).or(this::standaloneInput);
         var partitions = new ArrayList<TopicIdPartition>();
         for (int batches = engine.pick(0, 1, 1, 2, 2, 3); batches > 0; batches--) {
             partitions.add(simulation.anyOf(application.partitions()));

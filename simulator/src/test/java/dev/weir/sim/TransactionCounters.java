@@ -21,6 +21,7 @@ final class TransactionCounters extends NetworkCounters {
     long rejectedMisbehavior;
     long committedOffsets;
     long discardedOffsets;
+    long overlappingOffsets;
     long elections;
     long zombieLeaders;
     long leaderlessPeriods;
@@ -51,6 +52,7 @@ final class TransactionCounters extends NetworkCounters {
         requireNonZero(missing, "rejected misbehavior", rejectedMisbehavior);
         requireNonZero(missing, "committed pending offset", committedOffsets);
         requireNonZero(missing, "discarded pending offset", discardedOffsets);
+        requireNonZero(missing, "overlapping pending offsets", overlappingOffsets);
         requireNonZero(missing, "zombie leader", zombieLeaders);
         requireNonZero(missing, "partition without a leader", leaderlessPeriods);
         requireNonZero(missing, "completed reassignment", reassignments);

@@ -41,6 +41,7 @@ import java.util.TreeMap;
 /// - X7: the open transactions of a log equal those of a replay from its start.
 /// - X8: a producer has one open transaction in a partition, and adds nothing to it after its end.
 /// - X9: compaction keeps the last committed record of each key.
+/// - X10: of a partition's committed offsets, the one that was sent last takes effect.
 /// - S: after an initialization, no transaction that an earlier identity committed blocks readers.
 /// - K: only an id that is new or has expired gets epoch 0.
 /// - P: no write or end is accepted with an identity that its transactional id does not have.

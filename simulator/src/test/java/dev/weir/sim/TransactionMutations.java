@@ -179,17 +179,13 @@ final class TransactionMutations {
                                     "!hasPendingOffsets() && time.mayExpire()",
                                     "true && time.mayExpire()")
                             .withLikelySeed(5),
-                    // Redpanda 31483.
                     inGroup(
-                                    "the offset that was sent last wins, not the one whose commit"
-                                            + " ends last",
-                                    "X1",
-                                    "TransactionalOffsets",
-                                    "var offset = isCommit",
-                                    "var offset = isCommit &&"
-                                            + " contents.offsets().getOrDefault(partition,"
-                                            + " pending.offset()).committedAtMs() <="
-                                            + " pending.offset().committedAtMs()")
+                                    "the offset whose commit ends last wins, not the one that was"
+                                            + " sent last",
+                                    "X10",
+                                    "PartitionOffsets",
+                                    "ended.isSuperseded() && committed != null",
+                                    "false")
                             .withLikelySeed(4),
                     // KIP-447.
                     inGroup(

@@ -132,6 +132,32 @@ class TransactionalOffsetsClusterTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"none", "classic", "consumer"})
+    void overlappingTransactionsOfPooledProducersBothCommit(String protocol) {
+        var group = "pool-" + protocol;
+        boolean hasMember = !protocol.equals("none");
+        try (var first = producer(group + "-1", TIMEOUT_MS);
+                var second = producer(group + "-2", TIMEOUT_MS);
+                var consumer =
+                        consumer(
+                                group, hasMember ? Map.of("group.protocol", protocol) : Map.of())) {
+            consumer.subscribe(List.of(TOPIC));
+            var member = hasMember ? awaitAssignmentAfter(consumer, 0) : withoutMember(group);
+            send(first, member, 1);
+            send(second, member, 2);
+            first.commitTransaction();
+            second.commitTransaction();
+            assertThat(stableOffset(GATEWAY, group)).isEqualTo(2);
+
+            send(first, member, 3);
+            send(second, member, 4);
+            second.commitTransaction();
+            first.commitTransaction();
+            assertThat(stableOffset(GATEWAY, group)).isEqualTo(4);
+        }
+    }
+
     /// An eager consumer resumes at the committed offsets, and would repeat the records of the
     /// transaction. A cooperative consumer keeps its position.
     @ParameterizedTest
@@ -300,7 +326,7 @@ class TransactionalOffsetsClusterTest {
         try (var producer = producer(group, TIMEOUT_MS);
                 var client = new RawKafkaClient(cluster.node(GATEWAY).port())) {
             send(producer, withoutMember(group), 5);
-            // All three wait for the transaction, so they are made together.
+            // Both reads wait for the transaction, so they are made together.
             var plainCommit = admin.alterConsumerGroupOffsets(group, offsets(9)).all();
             var fetch =
                     new OffsetFetchRequestData()
@@ -338,7 +364,7 @@ class TransactionalOffsetsClusterTest {
                                         .offset())
                         .isEqualTo(9);
                 producer.commitTransaction();
-                assertThat(stableOffset(GATEWAY, group)).isEqualTo(5);
+                assertThat(stableOffset(GATEWAY, group)).isEqualTo(9);
             } finally {
                 cluster.start(coordinator);
             }

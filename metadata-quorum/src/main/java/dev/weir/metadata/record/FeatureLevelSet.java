@@ -39,8 +39,13 @@ public record FeatureLevelSet(String feature, int level) implements MetadataReco
     /// replica before it becomes the only one.
     public static final int RECOVERY_LEVEL = 7;
 
+    /// The level from which several transactions may have a pending offset for one partition, the
+    /// empty group id may have offsets, and segment and index sizes have Kafka's ranges. It adds no
+    /// type of metadata record.
+    public static final int KAFKA_COMPATIBILITY_LEVEL = 8;
+
     /// The highest level that this build supports, and the level of a new cluster.
-    public static final int MAX_WEIR_VERSION_LEVEL = RECOVERY_LEVEL;
+    public static final int MAX_WEIR_VERSION_LEVEL = KAFKA_COMPATIBILITY_LEVEL;
 
     public FeatureLevelSet {
         ArgumentChecks.notEmpty(feature, "feature");

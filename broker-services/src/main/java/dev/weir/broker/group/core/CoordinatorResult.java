@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.UUID;
 import java.util.function.Function;
@@ -59,19 +58,14 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
         }
     }
 
-    /// Writes an offset that is committed outside a transaction. The partition's pending offset
-    /// stays, and replaces this one if its transaction commits.
+    /// Writes an offset that is committed outside a transaction. It supersedes the pending ones.
     void writeOffset(
             String group,
             TopicIdPartition partition,
             CommittedOffset offset,
             PersistentGroupState contents) {
-        var pending = contents.pendingOffsets().get(partition);
         write(
-                pending == null
-                        ? new GroupStateRecord.OffsetSaved(group, partition, offset)
-                        : new GroupStateRecord.PendingOffsetSaved(
-                                group, partition, Optional.of(offset), pending),
+                contents.offsetsOf(partition).withCommitted(offset).toRecord(group, partition),
                 contents);
     }
 

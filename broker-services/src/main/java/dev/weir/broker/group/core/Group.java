@@ -411,13 +411,15 @@ final class Group {
         boolean isClassic = !classicSnapshot.members().isEmpty();
         var positions = new TreeMap<>(contents.offsets());
         positions.values().removeIf(offset -> !offset.isPosition());
+        var oldestPending = new TreeMap<TopicIdPartition, PendingOffset>();
+        contents.pendingOffsets().forEach((id, all) -> oldestPending.put(id, all.getFirst()));
         return new GroupSnapshot(
                 name,
                 TargetAssignmentBuilder.selectAssignor(contents.members()),
                 isClassic ? view.members() : consumers.memberSnapshots(),
                 isClassic ? view.subscribed() : consumers.subscribed(),
                 positions,
-                new TreeMap<>(contents.pendingOffsets()),
+                oldestPending,
                 contents.idleSinceMs(),
                 classicSnapshot,
                 !contents.members().isEmpty() || (contents.wasEmptied() && classic.hasNoState()));

@@ -66,18 +66,23 @@ final class GroupHeapSizes {
         return SENDER_BYTES + ofText(sender.memberId());
     }
 
-    /// Returns the size of a pending offset without its sender, or 0 for null.
-    static long ofPending(@Nullable PendingOffset pending) {
-        return pending == null ? 0 : PENDING_BYTES + ofOffset(pending.offset());
+    /// Returns the size of a partition's committed and pending offsets, without their senders.
+    static long ofOffsets(PartitionOffsets offsets) {
+        long bytes = ofOffset(offsets.committed());
+        for (var pending : offsets.pending()) {
+            bytes += PENDING_BYTES + ofOffset(pending.offset());
+        }
+        return bytes;
     }
 
-    /// Returns the size of a pending offset, less what it adds to the partition's committed offset
-    /// when it replaces it. That part must fit the owner's share before the transaction commits.
-    static long ofTemporary(@Nullable CommittedOffset committed, @Nullable PendingOffset pending) {
-        return pending == null
-                ? 0
-                : ofPending(pending)
-                        - Math.max(0, ofOffset(pending.offset()) - ofOffset(committed));
+    /// Returns the size of a partition's offsets, less that of the largest one. That one may remain
+    /// as the committed offset, so it must fit the owner's share before its transaction commits.
+    static long ofTemporary(PartitionOffsets offsets) {
+        long lastingBytes = ofOffset(offsets.committed());
+        for (var pending : offsets.pending()) {
+            lastingBytes = Math.max(lastingBytes, ofOffset(pending.offset()));
+        }
+        return ofOffsets(offsets) - lastingBytes;
     }
 
     /// Returns the size of the initial partition count kept for a topic or pattern.

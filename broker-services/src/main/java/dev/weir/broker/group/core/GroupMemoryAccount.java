@@ -266,18 +266,18 @@ final class GroupMemoryAccount {
         long bytes = contents.hasPendingOffsets(sender) ? 0 : GroupHeapSizes.ofSender(sender);
         long temporaryBytes = bytes;
         for (var offset : commit.offsets().entrySet()) {
-            var committed = contents.offsets().get(offset.getKey());
-            var before = contents.pendingOffsets().get(offset.getKey());
-            var next =
-                    new PendingOffset(
-                            commit.producer(),
-                            offset.getValue(),
-                            commit.identity().memberId(),
-                            false);
-            bytes += GroupHeapSizes.ofPending(next) - GroupHeapSizes.ofPending(before);
+            var before = contents.offsetsOf(offset.getKey());
+            var after =
+                    before.withPending(
+                            new PendingOffset(
+                                    commit.producer(),
+                                    offset.getValue(),
+                                    sender.memberId(),
+                                    false,
+                                    false));
+            bytes += GroupHeapSizes.ofOffsets(after) - GroupHeapSizes.ofOffsets(before);
             temporaryBytes +=
-                    GroupHeapSizes.ofTemporary(committed, next)
-                            - GroupHeapSizes.ofTemporary(committed, before);
+                    GroupHeapSizes.ofTemporary(after) - GroupHeapSizes.ofTemporary(before);
         }
         return new Growth(bytes - temporaryBytes, 0, temporaryBytes, List.of());
     }

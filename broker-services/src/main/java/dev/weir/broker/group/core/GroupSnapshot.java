@@ -22,7 +22,7 @@ import java.util.TreeSet;
 /// @param members the members, sorted by id; for a classic group, in join order
 /// @param subscribed all partitions that members subscribe to, whether assigned yet or not
 /// @param offsets the committed offsets, excluding negative ones
-/// @param pendingOffsets the offsets of open transactions
+/// @param pendingOffsets for each partition, the oldest offset of an open transaction
 /// @param idleSinceMs the later of the last member's departure and the last commit, in milliseconds
 ///   since the Unix epoch; meaningful only while there are no members
 /// @param classic the state of the classic protocol, if the group uses it

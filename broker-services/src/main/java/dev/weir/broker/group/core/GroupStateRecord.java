@@ -6,6 +6,7 @@ import dev.weir.broker.group.classic.core.Generation;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 
+import java.util.List;
 import java.util.Optional;
 
 /// A change to a consumer group's state, as stored in `__consumer_offsets`.
@@ -128,13 +129,16 @@ public sealed interface GroupStateRecord {
         }
     }
 
-    /// A pending offset, together with the partition's committed offset if it has one. Both are in
-    /// one record, so that no prefix of the log can bring back an offset that has been replaced.
+    /// A partition's pending offsets, together with its committed offset if it has one. All are in
+    /// one record, so that neither compaction nor a prefix of the log can change their order or
+    /// bring back an offset that has been replaced.
+    ///
+    /// @param pending not empty; in the order in which they were sent
     record PendingOffsetSaved(
             String group,
             TopicIdPartition partition,
             Optional<CommittedOffset> committed,
-            PendingOffset pending)
+            List<PendingOffset> pending)
             implements GroupStateRecord {
         @Override
         public Key key() {

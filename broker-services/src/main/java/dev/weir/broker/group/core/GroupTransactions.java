@@ -32,7 +32,7 @@ import java.util.TreeSet;
 /// |---|---|
 /// | A member with a stream | As soon as the member is gone |
 /// | A Kafka consumer | When it is gone, [#ABORT_DELAY_MS] after something began to wait for it |
-/// | No member | [#ABORT_DELAY_MS] after another transaction sent an offset for its partition |
+/// | No member | Never |
 ///
 /// A Kafka producer outlives its consumer, and most applications stop if their commit fails. So a
 /// rebalance alone never aborts a transaction. The request has no effect if the commit is first in
@@ -64,7 +64,7 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         CoordinatorResult result();
     }
 
-    /// @param mayWait whether the commit may still wait for another producer's transaction
+    /// @param mayWait whether the commit may still wait for room among the pending offsets
     record Write(
             String group,
             GroupEvent.TransactionalCommit commit,
@@ -116,7 +116,6 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
             case GroupEvent.TransactionalCommit commit ->
                     admit(new Write(input.group(), commit, input.owner(), true));
             default -> {
-                delayed.takeBefore(input).forEach(this::resume);
                 if (!delayIfBlocked(input)) {
                     groups.apply(input, now);
                 }
@@ -136,18 +135,16 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
 
     private boolean delayIfBlocked(Input input) {
         var group = groups.find(input.group());
-        if (group == null || (!group.hasPendingOffsets() && delayed.isEmpty())) {
+        if (group == null || !group.hasPendingOffsets()) {
             return false;
         }
         var offsets = group.transactionalOffsets(groups.image());
         var blocking = offsets.blocking(input.event());
-        if (blocking.isEmpty() && !delayed.hasEarlierCommit(input)) {
+        if (blocking.isEmpty()) {
             return false;
         }
-        // Two transactions with an offset for one partition have processed the same records.
-        boolean isConflict = input.event() instanceof GroupEvent.TransactionalCommit;
         for (var pending : blocking) {
-            if (offsets.isMemberGone(pending) || (isConflict && pending.memberId().isEmpty())) {
+            if (offsets.isMemberGone(pending)) {
                 scheduleAbort(pending);
             }
         }

@@ -4,16 +4,18 @@ package dev.weir.broker.group.core;
 import dev.weir.replica.core.ProducerIdentity;
 
 /// An offset that a transaction has sent for one partition. It becomes the committed offset if the
-/// transaction commits, and is discarded if it aborts.
+/// transaction commits, unless it is superseded, and is discarded if it aborts.
 ///
 /// @param offset its `committedAtMs` is the time of the request
 /// @param memberId the member that consumed the records; empty if the request named none
 /// @param isStreamMember whether that member holds a stream open instead of sending heartbeats
+/// @param isSuperseded whether an offset that was sent later has been committed
 public record PendingOffset(
         ProducerIdentity producer,
         CommittedOffset offset,
         String memberId,
-        boolean isStreamMember) {
+        boolean isStreamMember,
+        boolean isSuperseded) {
 
     /// The producer and the member that pending offsets were sent for.
     record Sender(long producerId, String memberId) {}
@@ -21,6 +23,10 @@ public record PendingOffset(
     /// Shares the member id among all offsets, because its memory is counted once for each sender.
     public PendingOffset {
         memberId = memberId.intern();
+    }
+
+    PendingOffset superseded() {
+        return new PendingOffset(producer, offset, memberId, isStreamMember, true);
     }
 
     Sender sender() {

@@ -27,7 +27,7 @@ public final class PersistentGroupState {
 
     private final SortedMap<String, MemberState> members = new TreeMap<>();
     private final SortedMap<TopicIdPartition, CommittedOffset> offsets = new TreeMap<>();
-    private final SortedMap<TopicIdPartition, PendingOffset> pendingOffsets = new TreeMap<>();
+    private final SortedMap<TopicIdPartition, List<PendingOffset>> pendingOffsets = new TreeMap<>();
     private final Map<TopicSelector, InitialPartitionCount> initialCounts = new HashMap<>();
     private final Map<TopicIdPartition, String> owners = new HashMap<>();
 
@@ -80,7 +80,7 @@ public final class PersistentGroupState {
                 }
             }
             case GroupStateRecord.OffsetSaved(_, var partition, var offset) ->
-                    setOffsets(partition, offset, null);
+                    setOffsets(partition, offset, List.of());
             case GroupStateRecord.PendingOffsetSaved(
                             _,
                             var partition,
@@ -88,7 +88,7 @@ public final class PersistentGroupState {
                             var pending) ->
                     setOffsets(partition, committed.orElse(null), pending);
             case GroupStateRecord.OffsetRemoved(_, var partition) ->
-                    setOffsets(partition, null, null);
+                    setOffsets(partition, null, List.of());
             case GroupStateRecord.InitialCountSaved(_, var selector, var initialCount) ->
                     heapBytes +=
                             initialCounts.put(selector, initialCount) == null
@@ -114,24 +114,23 @@ public final class PersistentGroupState {
     private void setOffsets(
             TopicIdPartition partition,
             @Nullable CommittedOffset committed,
-            @Nullable PendingOffset pending) {
-        var oldCommitted =
-                committed == null ? offsets.remove(partition) : offsets.put(partition, committed);
-        var oldPending =
-                pending == null
-                        ? pendingOffsets.remove(partition)
-                        : pendingOffsets.put(partition, pending);
-        heapBytes += GroupHeapSizes.ofOffset(committed) - GroupHeapSizes.ofOffset(oldCommitted);
-        heapBytes += GroupHeapSizes.ofPending(pending) - GroupHeapSizes.ofPending(oldPending);
-        temporaryBytes +=
-                GroupHeapSizes.ofTemporary(committed, pending)
-                        - GroupHeapSizes.ofTemporary(oldCommitted, oldPending);
-        if (pending != null) {
-            countPending(pending.sender(), 1);
+            List<PendingOffset> pending) {
+        var before = offsetsOf(partition);
+        var after = new PartitionOffsets(committed, pending);
+        if (committed == null) {
+            offsets.remove(partition);
+        } else {
+            offsets.put(partition, committed);
         }
-        if (oldPending != null) {
-            countPending(oldPending.sender(), -1);
+        if (pending.isEmpty()) {
+            pendingOffsets.remove(partition);
+        } else {
+            pendingOffsets.put(partition, pending);
         }
+        heapBytes += GroupHeapSizes.ofOffsets(after) - GroupHeapSizes.ofOffsets(before);
+        temporaryBytes += GroupHeapSizes.ofTemporary(after) - GroupHeapSizes.ofTemporary(before);
+        pending.forEach(each -> countPending(each.sender(), 1));
+        before.pending().forEach(each -> countPending(each.sender(), -1));
     }
 
     private void countPending(PendingOffset.Sender sender, int change) {
@@ -198,16 +197,21 @@ public final class PersistentGroupState {
         return Collections.unmodifiableSortedMap(offsets);
     }
 
-    /// Returns a read-only view of the offsets of open transactions. A partition has at most one.
-    public SortedMap<TopicIdPartition, PendingOffset> pendingOffsets() {
+    /// Returns a read-only view of the offsets of open transactions, oldest first.
+    public SortedMap<TopicIdPartition, List<PendingOffset>> pendingOffsets() {
         return Collections.unmodifiableSortedMap(pendingOffsets);
+    }
+
+    PartitionOffsets offsetsOf(TopicIdPartition partition) {
+        return new PartitionOffsets(
+                offsets.get(partition), pendingOffsets.getOrDefault(partition, List.of()));
     }
 
     boolean hasPendingOffsets(PendingOffset.Sender sender) {
         return pendingCounts.containsKey(sender);
     }
 
-    /// Returns whether an open transaction may still change the partition's committed offset.
+    /// Returns whether an open transaction has an offset for the partition.
     boolean isPending(TopicIdPartition partition) {
         return pendingOffsets.containsKey(partition);
     }

@@ -5,20 +5,20 @@ import dev.weir.broker.group.classic.core.ClassicGroup;
 import dev.weir.broker.group.classic.core.ClassicGroupError;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /// The rules for the pending offsets of one group: which member may add them, which requests wait
 /// for them, and which of them have lost their member. [GroupTransactions] learns the outcomes.
 ///
-/// **Invariant:** a partition has at most one pending offset, so the transactions that commit a
-/// partition's offset end in the order in which they sent it.
+/// [PartitionOffsets] decides which of several offsets for a partition takes effect.
 ///
 /// Not thread-safe: a view of its [Group].
 record TransactionalOffsets(
@@ -27,6 +27,14 @@ record TransactionalOffsets(
         ConsumerGroup consumers,
         ClassicGroup classic,
         ClusterImage image) {
+
+    /// The number of open transactions that can have an offset for one partition. They share a
+    /// record, which must fit a batch even if each has the longest metadata.
+    static final int MAX_PER_PARTITION = 64;
+
+    /// The total length of their member ids, which clients may choose, above which no further
+    /// offset is added.
+    private static final int MAX_MEMBER_IDS_LENGTH = MAX_PER_PARTITION * 256;
 
     /// Stores all offsets of a commit as pending, or none, and responds. Offsets of deleted topics
     /// are omitted. The producer must be allowed to write.
@@ -53,10 +61,9 @@ record TransactionalOffsets(
             }
             var pending =
                     new PendingOffset(
-                            commit.producer(), entry.getValue(), memberId, isStreamMember);
-            var committed = Optional.ofNullable(contents.offsets().get(partition));
+                            commit.producer(), entry.getValue(), memberId, isStreamMember, false);
             result.write(
-                    new GroupStateRecord.PendingOffsetSaved(group, partition, committed, pending),
+                    contents.offsetsOf(partition).withPending(pending).toRecord(group, partition),
                     contents);
         }
         result.addEffect(
@@ -106,29 +113,20 @@ record TransactionalOffsets(
                                         .isPresent());
     }
 
-    /// Commits or discards a producer's pending offsets. They replace any offset that was committed
-    /// in the meantime, and their retention starts now.
+    /// Commits or discards a producer's pending offsets.
     void end(long producerId, boolean isCommit, long wallMs, CoordinatorResult result) {
-        var ended = new TreeMap<>(contents.pendingOffsets());
-        ended.values().removeIf(pending -> pending.producerId() != producerId);
-        ended.forEach(
-                (partition, pending) -> {
-                    var offset =
-                            isCommit
-                                    ? pending.offset().committedAt(wallMs)
-                                    : contents.offsets().get(partition);
-                    result.write(
-                            offset == null
-                                    ? new GroupStateRecord.OffsetRemoved(group, partition)
-                                    : new GroupStateRecord.OffsetSaved(group, partition, offset),
-                            contents);
-                });
-        consumers.onTransactionEnded(ended.keySet(), image);
+        var ended = new TreeSet<>(contents.pendingOffsets().keySet());
+        ended.removeIf(partition -> !contents.offsetsOf(partition).hasPending(producerId));
+        for (var partition : ended) {
+            var offsets = contents.offsetsOf(partition).withOutcome(producerId, isCommit, wallMs);
+            result.write(offsets.toRecord(group, partition), contents);
+        }
+        consumers.onTransactionEnded(ended, image);
     }
 
     /// Returns the pending offsets.
     Collection<PendingOffset> all() {
-        return contents.pendingOffsets().values();
+        return select(_ -> true);
     }
 
     /// Returns the pending offsets whose outcome an event should wait for. Their transactions may
@@ -136,19 +134,31 @@ record TransactionalOffsets(
     List<PendingOffset> blocking(GroupEvent event) {
         return switch (event) {
             case GroupEvent.TransactionalCommit commit when validateMember(commit).isEmpty() ->
-                    select(commit.offsets().keySet()).stream()
-                            .filter(
-                                    pending ->
-                                            pending.producerId() != commit.producer().producerId())
-                            .toList();
+                    select(
+                            each ->
+                                    commit.offsets().containsKey(each)
+                                            && isFull(each, commit.producer().producerId()));
             case GroupEvent.StableOffsetFetch(_, var partitions) -> select(partitions);
-            case GroupEvent.Committed commit -> select(commit.offsets().keySet());
-            case GroupEvent.OffsetCommit commit -> select(commit.offsets().keySet());
             case GroupEvent.AlterOffsets(_, var offsets, var removed) ->
                     select(each -> offsets.containsKey(each) || removed.contains(each));
             case GroupEvent.DeleteGroup _ when !hasMembers() -> select(_ -> true);
             default -> List.of();
         };
+    }
+
+    private boolean isFull(TopicIdPartition partition, long producerId) {
+        // An earlier version would read only the first pending offset of a record.
+        int limit =
+                image.featureLevel() >= FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL
+                        ? MAX_PER_PARTITION
+                        : 1;
+        var others =
+                contents.offsetsOf(partition).pending().stream()
+                        .filter(each -> each.producerId() != producerId)
+                        .toList();
+        return others.size() >= limit
+                || others.stream().mapToInt(each -> each.memberId().length()).sum()
+                        > MAX_MEMBER_IDS_LENGTH;
     }
 
     /// Returns the pending offsets whose member is gone and whose partition a member is to be
@@ -175,7 +185,7 @@ record TransactionalOffsets(
                 .forEach(
                         (partition, pending) -> {
                             if (partitions.test(partition)) {
-                                selected.add(pending);
+                                selected.addAll(pending);
                             }
                         });
         return selected;

@@ -30,11 +30,13 @@ import dev.weir.replica.core.ProducerIdentity;
 import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /// Encodes and decodes [GroupStateRecord]s as the keys and values of `__consumer_offsets`. The
 /// schema is `weir/internal/v1/groups.proto`.
@@ -172,25 +174,41 @@ public final class GroupStateRecordCodec implements CoordinatorRecordCodec<Group
                 pending.hasCommitted()
                         ? Optional.of(offset(pending.getCommitted()))
                         : Optional.empty(),
-                new PendingOffset(
-                        new ProducerIdentity(
-                                pending.getProducerId(), (short) pending.getProducerEpoch()),
-                        offset(pending.getPending()),
-                        pending.getMemberId(),
-                        pending.getStreamMember()));
+                Stream.concat(Stream.of(pending), pending.getLaterList().stream())
+                        .map(GroupStateRecordCodec::pendingOffset)
+                        .toList());
+    }
+
+    private static PendingOffset pendingOffset(PendingOffsetValue value) {
+        return new PendingOffset(
+                new ProducerIdentity(value.getProducerId(), (short) value.getProducerEpoch()),
+                offset(value.hasSuperseded() ? value.getSuperseded() : value.getPending()),
+                value.getMemberId(),
+                value.getStreamMember(),
+                value.hasSuperseded());
     }
 
     private static PendingOffsetValue value(
-            Optional<CommittedOffset> committed, PendingOffset pending) {
+            Optional<CommittedOffset> committed, List<PendingOffset> pending) {
+        var value = value(pending.getFirst());
+        committed.ifPresent(offset -> value.setCommitted(value(offset)));
+        if (value.hasSuperseded()) {
+            // An earlier version commits `pending`, which must then change nothing.
+            value.setPending(value.getCommitted());
+        }
+        pending.stream().skip(1).forEach(later -> value.addLater(value(later)));
+        return value.build();
+    }
+
+    private static PendingOffsetValue.Builder value(PendingOffset pending) {
         var value =
                 PendingOffsetValue.newBuilder()
-                        .setPending(value(pending.offset()))
                         .setProducerId(pending.producerId())
                         .setProducerEpoch(pending.producer().epoch())
                         .setMemberId(pending.memberId())
                         .setStreamMember(pending.isStreamMember());
-        committed.ifPresent(offset -> value.setCommitted(value(offset)));
-        return value.build();
+        var offset = value(pending.offset());
+        return pending.isSuperseded() ? value.setSuperseded(offset) : value.setPending(offset);
     }
 
     private static GroupStateRecord initialCountRecord(

@@ -14,6 +14,7 @@ import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.ConfigSet;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -99,6 +101,21 @@ public final class GroupFixture {
         image = image.with(records);
         shard.onMetadataChanged(image, time());
         drain();
+    }
+
+    void setFeatureLevel(int level) {
+        image = image.with(List.of(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level)));
+        shard.onMetadataChanged(image, time());
+    }
+
+    /// Keeps only the last record of each key.
+    void compact() {
+        var keys = new HashSet<GroupStateRecord.Key>();
+        for (int i = log.size() - 1; i >= 0; i--) {
+            if (!keys.add(log.get(i).key())) {
+                log.remove(i);
+            }
+        }
     }
 
     /// Sets a configuration key of the group.

@@ -17,12 +17,15 @@ import dev.weir.broker.group.classic.core.ClassicRequest.MemberIdentity;
 import dev.weir.broker.group.classic.core.OpaqueBytes;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -30,10 +33,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongFunction;
+import java.util.stream.IntStream;
 
 /// Tests the offsets of transactions in a group shard, with a scripted transaction coordinator.
 class GroupTransactionsTest {
@@ -432,11 +437,10 @@ class GroupTransactionsTest {
     }
 
     @Test
-    void transactionThatEndsAfterAPlainCommitWinsAcrossExpiryAndFailovers() {
+    void plainCommitAfterAPendingOffsetWinsAcrossExpiryAndFailovers() {
         producer.send(NO_MEMBER, T0, 5);
         groups.failOver();
         long plain = commitPlain(T0, 9);
-        groups.advanceTime(MAX_DELAY_MS);
         assertThat(result(plain)).isEqualTo(ACCEPTED);
         groups.failOver();
         groups.advanceTime(2 * GroupFixture.SETTINGS.offsetsRetentionMs());
@@ -446,9 +450,9 @@ class GroupTransactionsTest {
         producer.commit();
 
         groups.advanceTime(GroupFixture.SETTINGS.offsetsRetentionMs() - 1);
-        assertThat(committed()).isEqualTo(Map.of(T0, 5L));
+        assertThat(committed()).isEqualTo(Map.of(T0, 9L));
         groups.failOver();
-        assertThat(committed()).isEqualTo(Map.of(T0, 5L));
+        assertThat(committed()).isEqualTo(Map.of(T0, 9L));
     }
 
     @Test
@@ -477,7 +481,7 @@ class GroupTransactionsTest {
     }
 
     @Test
-    void waitingCommitOfAStreamTakesEffectBeforeItsMemberLeaves() {
+    void commitOfAStreamTakesEffectBeforeItsMemberLeaves() {
         long stream = groups.join("t");
         producer.send(member(stream), T0, 5);
         groups.commit(stream, 1, T0, 9);
@@ -488,8 +492,83 @@ class GroupTransactionsTest {
         assertThat(committed()).isEqualTo(Map.of(T0, 9L));
     }
 
+    /// Compares random histories with Kafka's rule, which numbers the offsets as they are sent.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void offsetThatWasSentLastWinsAmongOverlappingTransactions(boolean hasMember) {
+        record Sent(int step, long offset) {}
+        groups.setFeatureLevel(FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL);
+        groups.setOffset(T0, 0);
+        var member = hasMember ? joinClassic("c1") : NO_MEMBER;
+        var pool = List.of(producer, other, new TransactionFixture(groups, 3));
+        var open = new HashMap<TransactionFixture, Sent>();
+        var expected = new Sent(0, 0);
+        var random = new Random(1);
+
+        for (int step = 1; step <= 1_000; step++) {
+            var next = pool.get(random.nextInt(pool.size()));
+            var sent = new Sent(step, random.nextInt(1_000));
+            int action = random.nextInt(8);
+            if (action == 0) {
+                long plain =
+                        call(
+                                id ->
+                                        new GroupEvent.OffsetCommit(
+                                                id, member, offsets(T0, sent.offset())));
+                assertThat(result(plain)).isEqualTo(ACCEPTED);
+                expected = sent;
+            } else if (action == 1) {
+                if (random.nextBoolean()) {
+                    groups.compact();
+                }
+                groups.failOver();
+            } else if (action == 2 || !open.containsKey(next)) {
+                assertThat(result(next.send(member, T0, sent.offset()))).isEqualTo(ACCEPTED);
+                open.put(next, sent);
+            } else if (action == 3) {
+                next.abort();
+                open.remove(next);
+            } else {
+                next.commit();
+                var ended = open.remove(next);
+                expected = ended.step() > expected.step() ? ended : expected;
+            }
+            assertThat(committed()).as("step %d", step).isEqualTo(Map.of(T0, expected.offset()));
+            assertThat(groups.snapshot().pendingOffsets().isEmpty()).isEqualTo(open.isEmpty());
+        }
+
+        groups.advanceTime(MAX_DELAY_MS);
+        assertThat(pool).noneMatch(TransactionFixture::isAbortRequested);
+    }
+
     @Test
-    void secondTransactionForAPartitionWaitsForTheFirst() {
+    void transactionBeyondTheLimitOfAPartitionWaitsAndAllMemoryIsReleased() {
+        groups.setFeatureLevel(FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL);
+        var memory = new GroupMemoryBudget(Long.MAX_VALUE);
+        useBudget(memory);
+        groups.setOffset(T0, 1);
+        long idleBytes = memory.usedBytes();
+        var pool =
+                IntStream.range(0, TransactionalOffsets.MAX_PER_PARTITION)
+                        .mapToObj(i -> new TransactionFixture(groups, 10 + i))
+                        .toList();
+        pool.forEach(each -> each.send(NO_MEMBER, T0, 5));
+
+        long waiting = producer.send(NO_MEMBER, T0, 9);
+        assertThat(result(waiting)).isNull();
+        assertThat(result(pool.getLast().send(NO_MEMBER, T0, 6))).isEqualTo(ACCEPTED);
+        pool.getFirst().commit();
+        assertThat(result(waiting)).isEqualTo(ACCEPTED);
+        producer.commit();
+        pool.stream().skip(1).forEach(TransactionFixture::commit);
+
+        assertThat(committed()).isEqualTo(Map.of(T0, 9L));
+        assertThat(memory.usedBytes()).isEqualTo(idleBytes);
+    }
+
+    @Test
+    void secondTransactionWaitsForTheFirstUntilAnUpgradeIsFinalized() {
+        groups.setFeatureLevel(FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL - 1);
         producer.send(NO_MEMBER, T0, 5);
         var outcome = producer.decide(true);
 
@@ -505,7 +584,7 @@ class GroupTransactionsTest {
     }
 
     @Test
-    void secondTransactionEndsTheFirstUnlessACurrentMemberSentIt() {
+    void waitingTransactionDoesNotAbortALiveOne() {
         long stream = groups.join("t");
         var third = new TransactionFixture(groups, 3);
         producer.send(member(stream), T0, 5);
@@ -516,7 +595,7 @@ class GroupTransactionsTest {
 
         assertThat(result(call)).isEqualTo(GroupError.OFFSETS_PENDING);
         assertThat(producer.isAbortRequested()).isFalse();
-        assertThat(other.isAbortRequested()).isTrue();
+        assertThat(other.isAbortRequested()).isFalse();
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 
+import dev.weir.api.internal.v1.GroupValue;
 import dev.weir.broker.group.classic.core.ClassicMember;
 import dev.weir.broker.group.classic.core.ClassicProtocol;
 import dev.weir.broker.group.classic.core.Generation;
@@ -21,6 +22,7 @@ import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ProducerIdentity;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -67,11 +69,16 @@ class GroupStateRecordCodecTest {
                         new ProducerIdentity(1L << 52, (short) 9),
                         new CommittedOffset(8, "next", 7),
                         "m",
-                        true);
+                        true,
+                        false);
         return Stream.of(
-                new GroupStateRecord.PendingOffsetSaved("g", PARTITION, Optional.empty(), pending),
                 new GroupStateRecord.PendingOffsetSaved(
-                        "g", PARTITION, Optional.of(new CommittedOffset(0, "", 0)), pending),
+                        "g", PARTITION, Optional.empty(), List.of(pending)),
+                new GroupStateRecord.PendingOffsetSaved(
+                        "g",
+                        PARTITION,
+                        Optional.of(new CommittedOffset(0, "", 0)),
+                        List.of(superseded(1), superseded(2), pending)),
                 new GroupStateRecord.MemberSaved("g", member),
                 new GroupStateRecord.MemberRemoved("g", "m"),
                 new GroupStateRecord.ClassicMemberSaved("g", classic),
@@ -91,6 +98,30 @@ class GroupStateRecordCodecTest {
                         ResourceOwner.address("::1", "a/b"),
                         new GroupStateRecord.GroupEmptied("g", 11)),
                 new GroupStateRecord.GroupRemoved("g"));
+    }
+
+    private static PendingOffset superseded(int number) {
+        return new PendingOffset(
+                new ProducerIdentity(number, (short) 0),
+                new CommittedOffset(number, "", 0),
+                "",
+                false,
+                true);
+    }
+
+    @Test
+    void earlierVersionReadsASupersededOffsetAsTheCommittedOne()
+            throws InvalidProtocolBufferException {
+        var record =
+                new GroupStateRecord.PendingOffsetSaved(
+                        "g",
+                        PARTITION,
+                        Optional.of(new CommittedOffset(9, "", 0)),
+                        List.of(superseded(5)));
+
+        var value = GroupValue.parseFrom(new GroupStateRecordCodec().value(record, 0));
+
+        assertThat(value.getPendingOffset().getPending().getOffset()).isEqualTo(9);
     }
 
     @ParameterizedTest
