@@ -147,11 +147,6 @@ enum AllowedDifference {
             d ->
                     d.is(ApiKeys.CONSUMER_GROUP_HEARTBEAT)
                             && d.isError(Errors.GROUP_ID_NOT_FOUND, Errors.UNKNOWN_MEMBER_ID)),
-    EMPTY_GROUP_ID(
-            d ->
-                    d.is(ApiKeys.FIND_COORDINATOR)
-                            && d.has("key", key -> key.asText().isEmpty())
-                            && d.isError(Errors.NONE, Errors.INVALID_GROUP_ID)),
 
     // Restrictions of Kafka that Weir does not need.
     APPEND_TIME_ATTRIBUTE(
@@ -237,10 +232,7 @@ enum AllowedDifference {
         }
         var intMax = Integer.toString(Integer.MAX_VALUE);
         return (d.weirFails(Errors.INVALID_CONFIG) || d.weirFails(Errors.INVALID_REQUEST))
-                && (d.setsConfig(
-                                "segment.bytes|min.insync.replicas|max.message.bytes|message.max.bytes",
-                                intMax)
-                        || d.setsConfig("index.interval.bytes", "0|" + intMax)
+                && (d.setsConfig("max.message.bytes|message.max.bytes", intMax)
                         || d.setsConfig("(log.)?retention.(bytes|ms)", "-2"));
     }
 

@@ -58,10 +58,6 @@ public final class GroupOffsetCopier {
             if (offsets.isEmpty()) {
                 continue;
             }
-            if (group.isEmpty()) {
-                warnings.add("skipped a group with an empty name, which Weir does not support");
-                continue;
-            }
             try {
                 copy(group, offsets, endOffsets, warnings);
                 groups++;

@@ -435,7 +435,7 @@ public final class GroupOffsetService {
                             GroupApiErrors.requireTransaction(commit);
                         },
                         Runnable::run)
-                .thenCompose(_ -> router.authorize(caller, Operation.READ, commit.group()));
+                .thenCompose(_ -> router.authorizeNamed(caller, Operation.READ, commit.group()));
     }
 
     /// @return the partitions that were omitted because their topic is deleted
@@ -517,7 +517,7 @@ public final class GroupOffsetService {
     public CompletableFuture<Map<RequestedPartition, ApiError>> delete(
             String group, List<RequestedPartition> requested, RequestContext caller) {
         var batch = new Batch(caller);
-        return router.authorize(caller, Operation.DELETE, group)
+        return router.authorizeNamed(caller, Operation.DELETE, group)
                 .thenCompose(
                         _ -> {
                             requested.forEach(each -> batch.add(each, ""));

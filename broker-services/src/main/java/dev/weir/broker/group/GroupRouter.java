@@ -21,6 +21,7 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.ResourceOwner;
+import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.Objects;
 import java.util.Set;
@@ -65,16 +66,27 @@ public record GroupRouter(
         return routes().coordinatorNodes();
     }
 
-    /// Validates the group id, and checks that the caller may perform `operation` on the group.
+    /// Validates the group id, and checks that the caller may perform `operation` on the group. As
+    /// in Kafka, the empty id is valid, for the offsets of consumers that are not members.
     ///
     /// @return a completed future; fails with an [ApiException] if either check does
     CompletableFuture<Void> authorize(RequestContext caller, Operation operation, String group) {
         return CompletableFuture.runAsync(
                 () -> {
-                    GroupApiErrors.requireName(group);
+                    if (!group.isEmpty()
+                            || metadata().image().featureLevel()
+                                    < FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL) {
+                        GroupApiErrors.requireName(group);
+                    }
                     access.requireGroup(caller, operation, group);
                 },
                 Runnable::run);
+    }
+
+    /// Like [#authorize], for the requests in which Kafka rejects the empty group id.
+    CompletableFuture<Void> authorizeNamed(
+            RequestContext caller, Operation operation, String group) {
+        return authorize(caller, operation, group).thenRun(() -> GroupApiErrors.requireName(group));
     }
 
     /// Returns the caller's permission to describe topics, by name.

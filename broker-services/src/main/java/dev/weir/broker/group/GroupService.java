@@ -183,7 +183,8 @@ public final class GroupService {
     /// with the consumer protocol, as Kafka does (KAFKA-18813).
     public CompletableFuture<VisibleGroup> describeAssignments(
             String group, RequestContext caller) {
-        return describeLocal(group, caller)
+        return router.authorizeNamed(caller, Operation.DESCRIBE, group)
+                .thenCompose(_ -> describeLocal(group, caller))
                 .thenApply(
                         visible -> {
                             if (visible.group().isConsumerProtocol()
@@ -324,7 +325,7 @@ public final class GroupService {
 
     private CompletableFuture<GroupEffect> submitAsMember(
             String group, LongFunction<GroupEvent> event, RequestContext caller) {
-        return router.authorize(caller, Operation.READ, group)
+        return router.authorizeNamed(caller, Operation.READ, group)
                 .thenCompose(_ -> router.submit(group, caller, event));
     }
 

@@ -88,7 +88,8 @@ public record TopicSettings(PartitionConfig partition, LogConfig log) {
     private record ConfigLookup(ConfigResolver resolver, UUID topicId, int replicationFactor) {
 
         long number(ConfigKey key) {
-            return resolver.forTopic(key, topicId, replicationFactor).number();
+            return ConfigKeys.effectiveValue(
+                    key, resolver.forTopic(key, topicId, replicationFactor).number());
         }
 
         /// Returns whether the key's comma-separated value contains `word`.

@@ -19,6 +19,8 @@ import org.apache.kafka.clients.admin.ConfigEntry.ConfigSynonym;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
@@ -32,6 +34,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -238,8 +241,34 @@ class KafkaAdminSemanticsTest {
     }
 
     @Test
+    void topicAcceptsKafkasRangesForSegmentsAndIndexes() throws Exception {
+        var max = Integer.toString(Integer.MAX_VALUE);
+        var configs =
+                Map.of(
+                        "segment.bytes",
+                        max,
+                        "index.interval.bytes",
+                        "0",
+                        "min.insync.replicas",
+                        max);
+        admin.createTopics(List.of(new NewTopic("ranges", 1, (short) 1).configs(configs)))
+                .all()
+                .get();
+
+        var broker = admin.describeCluster().controller().get();
+        var client =
+                Map.<String, Object>of("bootstrap.servers", broker.host() + ":" + broker.port());
+        try (var producer =
+                new KafkaProducer<>(client, new StringSerializer(), new StringSerializer())) {
+            assertThat(producer.send(new ProducerRecord<>("ranges", "a")).get().offset()).isZero();
+        }
+        assertThat(value(new ConfigResource(ConfigResource.Type.TOPIC, "ranges"), "segment.bytes"))
+                .isEqualTo(max);
+    }
+
+    @Test
     void brokerReportsTheSessionTimeoutsOfGroups() throws Exception {
-        assertThat(value(BROKER, "group.min.session.timeout.ms")).isEqualTo("1");
+        assertThat(value(BROKER, "group.min.session.timeout.ms")).isEqualTo("1000");
         assertThat(value(BROKER, "group.max.session.timeout.ms")).isEqualTo("1800000");
         assertThat(value(BROKER, "group.consumer.session.timeout.ms")).isEqualTo("45000");
         assertThat(value(BROKER, "group.consumer.min.session.timeout.ms")).isEqualTo("1000");

@@ -33,6 +33,10 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -305,6 +309,46 @@ class KafkaGroupRequestsTest {
 
             assertThat(committed(name)).isEqualTo(1);
         }
+    }
+
+    @Test
+    void emptyGroupIdHasOffsetsButNoMembers() throws Exception {
+        commitAsAdmin("");
+        assertThat(committed("")).isEqualTo(1);
+        node.restart();
+        assertThat(admin.listGroups().all().get()).extracting(GroupListing::groupId).contains("");
+
+        assertThat(committed("")).isEqualTo(1);
+        assertThat(joinError("", 30_000)).isEqualTo(Errors.INVALID_GROUP_ID);
+        admin.deleteConsumerGroups(Set.of("")).all().get();
+    }
+
+    @Test
+    void sessionTimeoutBelowOneSecondIsRejected() {
+        assertThat(joinError(group("short"), 30)).isEqualTo(Errors.INVALID_SESSION_TIMEOUT);
+        assertThat(joinError(group("short"), 1_000)).isEqualTo(Errors.MEMBER_ID_REQUIRED);
+    }
+
+    private static Errors joinError(String group, int sessionTimeoutMs) {
+        var request =
+                new JoinGroupRequestData()
+                        .setGroupId(group)
+                        .setProtocolType("consumer")
+                        .setSessionTimeoutMs(sessionTimeoutMs);
+        request.protocols()
+                .add(new JoinGroupRequestData.JoinGroupRequestProtocol().setName("range"));
+        return Errors.forCode(
+                call(KafkaApi.JOIN_GROUP, 5, request, new JoinGroupResponseData()).errorCode());
+    }
+
+    @Test
+    void successfulFindCoordinatorHasKafkasMessage() {
+        var request = new FindCoordinatorRequestData().setKey(group("first"));
+
+        var response =
+                call(KafkaApi.FIND_COORDINATOR, 1, request, new FindCoordinatorResponseData());
+
+        assertThat(response.errorMessage()).isEqualTo("NONE");
     }
 
     @Test

@@ -75,7 +75,7 @@ public final class ConfigKeys {
     public static final ConfigKey MIN_INSYNC_REPLICAS =
             new ConfigKey(
                     "min.insync.replicas",
-                    new ConfigKey.Type.WholeNumber(1, 1_000),
+                    new ConfigKey.Type.WholeNumber(1, Integer.MAX_VALUE),
                     "",
                     "replication factor / 2 + 1",
                     true,
@@ -88,13 +88,13 @@ public final class ConfigKeys {
     public static final ConfigKey SEGMENT_BYTES =
             new ConfigKey(
                     "segment.bytes",
-                    new ConfigKey.Type.WholeNumber(MIB, 1024L * MIB),
+                    new ConfigKey.Type.WholeNumber(MIB, Integer.MAX_VALUE),
                     "bytes",
                     Integer.toString(256 * MIB),
                     false,
                     ALL_TOPIC_LEVELS,
                     "The maximum size of a log segment. A new segment is started before an append"
-                            + " would exceed it.");
+                            + " would exceed it. A value above 1 GiB is treated as 1 GiB.");
 
     /// The age at which a segment is rolled.
     public static final ConfigKey SEGMENT_MS =
@@ -193,13 +193,14 @@ public final class ConfigKeys {
     public static final ConfigKey INDEX_INTERVAL_BYTES =
             new ConfigKey(
                     "index.interval.bytes",
-                    new ConfigKey.Type.WholeNumber(1024, 16L * MIB),
+                    new ConfigKey.Type.WholeNumber(0, Integer.MAX_VALUE),
                     "bytes",
                     "4096",
                     false,
                     ALL_TOPIC_LEVELS,
                     "The number of bytes of log data between two entries of a segment's offset"
-                            + " index.");
+                            + " index. Values outside 1 KiB to 16 MiB are treated as the nearer"
+                            + " limit.");
 
     /// Selects the source of record timestamps (KIP-32).
     public static final ConfigKey TIMESTAMP_TYPE =
@@ -428,6 +429,26 @@ public final class ConfigKeys {
                         LEADER_REPLICATION_THROTTLED_RATE,
                         FOLLOWER_REPLICATION_THROTTLED_RATE)
                 .anyMatch(key -> key.name().equals(name));
+    }
+
+    /// Returns the value that takes effect for a valid numeric setting. Some keys accept Kafka's
+    /// whole range, but logs use a narrower one, which bounds the size of segments and indexes.
+    public static long effectiveValue(ConfigKey key, long value) {
+        if (key.equals(SEGMENT_BYTES)) {
+            return Math.min(value, 1024L * MIB);
+        }
+        return key.equals(INDEX_INTERVAL_BYTES) ? Math.clamp(value, 1024L, 16L * MIB) : value;
+    }
+
+    /// Returns whether a setting is valid, but differs from its [#effectiveValue].
+    public static boolean isClamped(String name, String value) {
+        return key(name)
+                .filter(
+                        key ->
+                                key.type() instanceof ConfigKey.Type.WholeNumber
+                                        && key.validate(value).isEmpty())
+                .filter(key -> effectiveValue(key, Long.parseLong(value)) != Long.parseLong(value))
+                .isPresent();
     }
 
     /// Returns whether a key can be set for a topic.

@@ -87,7 +87,7 @@ record FindCoordinatorHandler(
     private static FindCoordinatorResponseData singleResponse(Coordinator found) {
         return new FindCoordinatorResponseData()
                 .setErrorCode(found.errorCode())
-                .setErrorMessage(found.errorMessage())
+                .setErrorMessage(Errors.forCode(found.errorCode()).message())
                 .setNodeId(found.nodeId())
                 .setHost(found.host())
                 .setPort(found.port());

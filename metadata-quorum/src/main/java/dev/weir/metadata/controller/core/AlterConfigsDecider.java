@@ -140,7 +140,13 @@ final class AlterConfigsDecider {
             DecisionContext context) {
         var key = change.getKey();
         if (change.getValue().isPresent()) {
-            return context.configValidator().validate(scope, key, change.getValue().get());
+            var value = change.getValue().get();
+            return context.configValidator()
+                    .validate(scope, key, value)
+                    .or(
+                            () ->
+                                    FeatureGate.requireForConfig(context.image(), key, value)
+                                            .map(CommandRejection::message));
         }
         var isKnown =
                 ConfigKeys.key(key).or(() -> GroupConfigKeys.key(key)).isPresent()

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.security.AclOperation;
@@ -54,6 +55,14 @@ public final class FeatureGate {
         return operation.isExtension()
                 ? require(
                         image, FeatureLevelSet.CLIENT_ISOLATION_LEVEL, "the operation " + operation)
+                : Optional.empty();
+    }
+
+    /// Returns a rejection if some nodes may apply a setting without limiting it.
+    static Optional<CommandRejection> requireForConfig(
+            ClusterImage image, String key, String value) {
+        return ConfigKeys.isClamped(key, value)
+                ? require(image, FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL, key + "=" + value)
                 : Optional.empty();
     }
 

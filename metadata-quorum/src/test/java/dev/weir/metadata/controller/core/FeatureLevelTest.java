@@ -44,6 +44,17 @@ class FeatureLevelTest {
     }
 
     @Test
+    void sizeThatAnOlderNodeWouldNotLimitWaitsForFinalization() {
+        var changes = new TreeMap<>(Map.of("index.interval.bytes", Optional.of("0")));
+        var context = ControllerFixtures.allLive(cluster(8));
+
+        assertThat(AlterConfigsDecider.validate(new ConfigScope.Cluster(), changes, context))
+                .get()
+                .asString()
+                .contains("needs feature level 8");
+    }
+
+    @Test
     void finalizationIsRejectedWhileAnOlderNodeIsDown() {
         assertThat(finalizeUpgrade(cluster(3, 2, 3), 3, false))
                 .isEqualTo(

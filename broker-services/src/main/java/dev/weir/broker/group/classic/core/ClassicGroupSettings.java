@@ -11,8 +11,9 @@ package dev.weir.broker.group.classic.core;
 public record ClassicGroupSettings(
         int initialRebalanceDelayMs, int pendingMemberTimeoutMs, int maxMembers) {
 
-    /// The shortest session timeout that a member may request, inclusive.
-    public static final int MIN_SESSION_TIMEOUT_MS = 1;
+    /// The shortest session timeout that a member may request, inclusive. It rejects seconds that
+    /// were taken for milliseconds. Kafka's default is 6 s, but operators can lower that.
+    public static final int MIN_SESSION_TIMEOUT_MS = 1_000;
 
     /// The longest session timeout that a member may request, inclusive.
     public static final int MAX_SESSION_TIMEOUT_MS = 30 * 60_000;
