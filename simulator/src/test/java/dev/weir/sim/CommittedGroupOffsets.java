@@ -81,6 +81,10 @@ final class CommittedGroupOffsets {
         boolean isBeforeSource = isChanged;
         for (var each : last) {
             var transaction = transactionOf(each);
+            if (each.isSuperseded() && offset == null) {
+                throw new InvariantViolation(
+                        "X1", "the offset that supersedes that of " + transaction + " is lost");
+            }
             isBeforeSource &= transaction.number != source;
             int index = open.indexOf(transaction);
             if (index < 0) {

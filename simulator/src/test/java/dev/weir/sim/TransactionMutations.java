@@ -178,7 +178,7 @@ final class TransactionMutations {
                                     "Group",
                                     "!hasPendingOffsets() && time.mayExpire()",
                                     "true && time.mayExpire()")
-                            .withLikelySeed(5),
+                            .withLikelySeed(2),
                     inGroup(
                                     "the offset whose commit ends last wins, not the one that was"
                                             + " sent last",
