@@ -755,6 +755,8 @@
                   <fork>true</fork>
                   <compilerArgs combine.self="override">
                     <arg>${weir.lint}</arg>
+                    <!-- In a new clone, target/classes is on the class path before it exists. -->
+                    <arg>-Xlint:-path</arg>
                     <arg>${weir.werror}</arg>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>

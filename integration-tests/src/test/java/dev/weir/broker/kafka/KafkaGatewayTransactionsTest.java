@@ -73,6 +73,7 @@ class KafkaGatewayTransactionsTest {
                 ok(producer.addPartition(3));
                 eventually(() -> ok(producer.produce(9, 0, "committed")));
                 try (var abandoned = producer.reconnect()) {
+                    assertThat(producer.commit(3)).isEqualTo(Errors.CONCURRENT_TRANSACTIONS);
                     ok(producer.commit(3));
                     ok(producer.addPartition(3));
                     ok(producer.produce(9, 1, "aborted"));
