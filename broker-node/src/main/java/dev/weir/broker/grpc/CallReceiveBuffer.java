@@ -268,6 +268,25 @@ final class CallReceiveBuffer {
         }
     }
 
+    /// Resets a rejected call whose status is queued behind responses that the client does not
+    /// read. Its handler has been cancelled, and no longer charges them. Call it after closing the
+    /// call.
+    void resetIfBlocked() {
+        // gRPC passes its writes to HTTP/2 in an earlier task.
+        channel.eventLoop()
+                .execute(
+                        () -> {
+                            var ctx = channel.pipeline().context(http2);
+                            if (ctx != null
+                                    && http2.encoder().flowController().hasFlowControlled(stream)) {
+                                http2.onError(
+                                        ctx,
+                                        false,
+                                        reset("the rejected call has unread responses"));
+                            }
+                        });
+    }
+
     private Http2Exception reset(String reason) {
         return Http2Exception.streamError(stream.id(), Http2Error.CANCEL, reason);
     }

@@ -287,6 +287,9 @@ public final class ParsedRequestLimiter<Q, A>
             call.close(
                     failure.getStatus(),
                     Objects.requireNonNullElseGet(failure.getTrailers(), Metadata::new));
+            if (buffer != null) {
+                buffer.resetIfBlocked();
+            }
         }
 
         @Override

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.AppendResponse;
@@ -258,6 +259,30 @@ class PartialRequestLimiterTest {
         service.cancelled.join();
         assertThat(service.received).hasValue(0);
         assertThat(append(10)).isNotNull();
+    }
+
+    @Test
+    void resetsARejectedStreamWhoseClientDoesNotReadItsResponses() {
+        var call = openStream();
+        await("the stream").until(() -> !service.streams.isEmpty());
+        var padding =
+                UnknownFieldSet.Field.newBuilder()
+                        .addLengthDelimited(ByteString.copyFrom(new byte[1 << 20]))
+                        .build();
+        var response =
+                ProduceResponse.newBuilder()
+                        .setUnknownFields(
+                                UnknownFieldSet.newBuilder().addField(999, padding).build())
+                        .build();
+        for (int i = 0; i < 16; i++) {
+            service.streams.getFirst().onNext(response);
+        }
+
+        send(call, 1, 5_000_000);
+
+        service.cancelled.join();
+        call.request(Integer.MAX_VALUE);
+        assertThat(closed.join().getCode()).isEqualTo(Status.Code.CANCELLED);
     }
 
     @Test
