@@ -176,6 +176,9 @@ final class ManualEnvironment implements CoordinatorEnvironment {
                                         case "id" -> {
                                             return id;
                                         }
+                                        case "isDiskReserveLow" -> {
+                                            return false;
+                                        }
                                         case "listOffsets" ->
                                                 listOffsets((ListOffsetsListener) arguments[2]);
                                         case "fetch" ->

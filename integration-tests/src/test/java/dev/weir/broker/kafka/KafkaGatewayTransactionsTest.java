@@ -62,6 +62,24 @@ class KafkaGatewayTransactionsTest {
         assertThat(error).isEqualTo(Errors.NONE);
     }
 
+    /// kafkajs uses these versions, and does not repeat the requests.
+    @Test
+    void oldClientContinuesOnANewConnectionWithoutAnError() {
+        var id = "reconnecting";
+        createTopic(id);
+        for (int gateway = 1; gateway <= 3; gateway++) {
+            try (var producer = new RawTransactionalProducer(cluster.node(gateway).port(), id)) {
+                producer.start(TIMEOUT_MS);
+                ok(producer.addPartition(1));
+                producer.reconnect().close();
+                ok(producer.commit(1));
+                producer.reconnect().close();
+                ok(producer.addPartition(1));
+                ok(producer.abort(1));
+            }
+        }
+    }
+
     /// One of the three gateways is the coordinator.
     @Test
     void delayedEndTxnOfALegacyClientLeavesTheNextTransactionAlone() {

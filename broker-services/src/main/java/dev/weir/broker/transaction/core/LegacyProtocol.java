@@ -59,14 +59,15 @@ final class LegacyProtocol implements TransactionProtocol {
                         .distinct()
                         .toList();
         if (!participants.hasCapacityFor(added.size(), owner)) {
-            context.respond(
+            // Only a write finds out that a full disk has space again.
+            context.respondProven(
                     add.callId(),
                     participants.exceedsMaxCount(added.size())
                             ? new TransactionResult.Overloaded("transaction participants")
                             : context.memory().refusal(owner));
             return;
         }
-        delayedRequests.onRequest(add.connection(), state().phase() == Phase.UNUSED);
+        delayedRequests.onRequest(add.connection());
         added.forEach(partition -> participants.register(partition, ParticipantRegistration.NONE));
         if (state().phase() != Phase.LEGACY_OPEN) {
             decisions.openLegacyTransaction();

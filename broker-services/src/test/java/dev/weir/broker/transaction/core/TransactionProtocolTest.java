@@ -355,17 +355,17 @@ class TransactionProtocolTest {
     }
 
     @Test
-    void delayedRequestsDoNotMakeEachOtherSeemCurrent() {
+    void delayedEndIsRefusedAfterItsClientHasMovedToAnOlderConnection() {
+        cluster.canRetry = false;
         var identity = cluster.init();
         cluster.add(identity, 9, first);
-        first.produce(identity, "a");
-        cluster.endLegacy(identity, 1, true);
-        cluster.endLegacy(identity, 2, true);
-
-        cluster.failOver();
-        cluster.add(identity, 3, first);
-        cluster.endLegacy(identity, 4, true);
         cluster.endLegacy(identity, 5, true);
+        cluster.endLegacy(identity, 5, true);
+        cluster.add(identity, 5, first);
+        first.produce(identity, "a");
+
+        cluster.endLegacy(identity, 7, true);
+        cluster.endLegacy(identity, 9, true);
 
         assertThat(first.entries).containsExactly("a");
     }
@@ -379,7 +379,9 @@ class TransactionProtocolTest {
         first.produce(identity, "a");
         // The commit on connection 1 is delayed, so the client repeats it on connection 2.
         assertThat(cluster.endLegacy(identity, 2, true))
-                .isEqualTo(new TransactionResult.Ended(true, identity));
+                .isInstanceOf(
+                        canRetry ? TransactionResult.Retry.class : TransactionResult.Ended.class);
+        cluster.endLegacy(identity, 2, true);
         cluster.add(identity, 2, first);
         first.produce(identity, "b");
 
@@ -402,6 +404,7 @@ class TransactionProtocolTest {
 
         assertThat(cluster.endLegacy(identity, 3, true))
                 .isEqualTo(new TransactionResult.Ended(true, identity));
+        assertThat(cluster.add(identity, 3, first)).isInstanceOf(TransactionResult.Retry.class);
         assertThat(cluster.add(identity, 3, first)).isInstanceOf(TransactionResult.Done.class);
     }
 
