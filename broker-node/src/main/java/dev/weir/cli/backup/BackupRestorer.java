@@ -251,19 +251,23 @@ public final class BackupRestorer {
             MissingGroups missing) {
         var target = new GroupOffsets(admin);
         var wanted = new HashMap<>(offsets);
-        if (!copiedTopics.isEmpty()) {
-            target.committed(group).keySet().stream()
-                    .filter(partition -> copiedTopics.contains(partition.topic()))
-                    .forEach(wanted::remove);
-        }
         try {
+            if (!copiedTopics.isEmpty()) {
+                target.committed(group).keySet().stream()
+                        .filter(partition -> copiedTopics.contains(partition.topic()))
+                        .forEach(wanted::remove);
+            }
             if (target.advance(group, wanted)) {
                 listener.onWarning(
                         "group %s is ahead of the backup in some partitions: its higher offsets were kept"
                                 .formatted(group));
             }
         } catch (ClientException e) {
-            if (!missing.addIfFull(group, e)) {
+            if (group.isEmpty() && e.reason().equals("INVALID_REQUEST")) {
+                listener.onWarning(
+                        "the offsets of the empty group id were not restored: they need feature"
+                            + " level 8");
+            } else if (!missing.addIfFull(group, e)) {
                 throw e;
             }
         }

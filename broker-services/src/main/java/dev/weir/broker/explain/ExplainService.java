@@ -114,7 +114,7 @@ public record ExplainService(
 
     /// Diagnoses a group, without its hidden topics. Requires `DESCRIBE` on the group.
     public CompletableFuture<GroupExplanation> group(String group, RequestContext caller) {
-        GroupApiErrors.requireName(group);
+        GroupApiErrors.requireNameOrEmpty(group);
         groups.access().requireGroup(caller, Operation.DESCRIBE, group);
         if (OFFSETS_TOPIC.find(image()).isEmpty()) {
             // Without the offsets topic, no group exists.

@@ -30,6 +30,13 @@ public final class GroupApiErrors {
         }
     }
 
+    /// Like [#requireName], but accepts the empty id, under which Kafka clients can commit offsets.
+    public static void requireNameOrEmpty(String name) {
+        if (!name.isEmpty()) {
+            requireName(name);
+        }
+    }
+
     /// Checks that a text field has `minLength` to 255 characters, inclusive, and no control
     /// characters, so that it can be stored and displayed.
     ///

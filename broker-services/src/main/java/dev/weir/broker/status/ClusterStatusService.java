@@ -125,7 +125,7 @@ public final class ClusterStatusService {
 
     /// Returns the status of one group. Fails if no coordinator reports the group.
     public CompletionStage<GroupSearch.Row> group(String name, RequestContext caller) {
-        GroupApiErrors.requireName(name);
+        GroupApiErrors.requireNameOrEmpty(name);
         access.requireGroup(caller, Operation.DESCRIBE, name);
         return collector
                 .latest()

@@ -81,7 +81,8 @@ public final class FindingText {
     /// Quotes text for a POSIX shell, so that a user-chosen name cannot inject commands into a
     /// suggested command line.
     public static String shellQuote(String text) {
-        boolean isPlain = text.chars().allMatch(c -> SHELL_SAFE_CHARS.indexOf(c) >= 0);
+        boolean isPlain =
+                !text.isEmpty() && text.chars().allMatch(c -> SHELL_SAFE_CHARS.indexOf(c) >= 0);
         return isPlain ? text : "'" + text.replace("'", "'\\''") + "'";
     }
 
