@@ -40,7 +40,9 @@ final class TopicDefaultsReportDecider {
                 Optional.of(
                         awaited.stream().map(String::valueOf).collect(Collectors.joining(","))));
         for (var key : TopicDefaults.keys()) {
-            var reported = Optional.ofNullable(report.configs().get(key.name()));
+            var reported =
+                    Optional.ofNullable(report.configs().get(key.name()))
+                            .map(value -> clamp(key, value));
             var error = reported.flatMap(value -> ConfigKeys.validate(CLUSTER, key.name(), value));
             if (error.isPresent()) {
                 return ControllerDecision.reject(CommandRejection.Code.INVALID_CONFIG, error.get());
@@ -54,6 +56,13 @@ final class TopicDefaultsReportDecider {
         }
         return ControllerDecision.accept(
                 AlterConfigsDecider.records(CLUSTER, changes, context), new CommandResult.Done());
+    }
+
+    /// Nodes of an earlier version would apply a value outside the effective range as it is.
+    private static String clamp(ConfigKey key, String value) {
+        return ConfigKeys.isClamped(key.name(), value)
+                ? Long.toString(ConfigKeys.effectiveValue(key, Long.parseLong(value)))
+                : value;
     }
 
     /// Merges a stored and a reported value. A missing value stands for the built-in default.
