@@ -33,6 +33,9 @@ import java.util.Optional;
 /// Thread-safe.
 public final class SegmentReader {
 
+    /// Limits the copy that joins settled and recent data.
+    private static final int MAX_JOINED_BYTES = 1 << 20;
+
     /// The size from which a read is copied instead of being served from the mapping.
     static final int MIN_COPY_BYTES = 64 * 1024;
 
@@ -69,6 +72,7 @@ public final class SegmentReader {
         if (first == null
                 || first.sizeBytes() == 0
                 || first.nextOffset() >= segment.endOffset()
+                || !context.buffers().hasCapacity()
                 || !isShort(first.sizeBytes(), first.nextOffset(), request)
                 || !(endsAt(first, settledBefore) || endsAt(first, segment.settledIndex()))) {
             return result;
@@ -76,7 +80,7 @@ public final class SegmentReader {
         var rest =
                 new Request(
                         first.nextOffset(),
-                        request.maxBytes() - first.sizeBytes(),
+                        Math.min(request.maxBytes(), MAX_JOINED_BYTES) - first.sizeBytes(),
                         request.endOffsetLimit());
         try {
             return readPart(context, segment, rest, mayBlock)
