@@ -673,9 +673,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         boolean hasResigned =
                 awaitingResignation.contains(id) && next.assignment().leaderId() != nodeId;
         boolean isTornTailRecorded = tornTails.contains(id) && !next.mustReportTornTail();
-        boolean mayReplace =
-                corrupt.contains(id) && QuarantinePolicy.mayQuarantine(next.assignment(), nodeId);
-        if (!hasResigned && !isTornTailRecorded && !mayReplace) {
+        boolean mayOpenAgain = corrupt.contains(id) && quarantine.mayOpenAgain(next);
+        if (!hasResigned && !isTornTailRecorded && !mayOpenAgain) {
             return Optional.empty();
         }
         if (hasResigned) {

@@ -37,6 +37,9 @@ final class QuarantineManager {
     /// The errors with which the next open of a log fails; see [#rejectNextOpen].
     private final Map<TopicIdPartition, LogException> rejected = new ConcurrentHashMap<>();
 
+    /// The logs that failed to open only because another replica could still replace them.
+    private final Set<TopicIdPartition> withUnverifiedProducers = ConcurrentHashMap.newKeySet();
+
     QuarantineManager(LogDirectory directory, PartitionContext context) {
         this.directory = directory;
         this.context = context;
@@ -85,6 +88,7 @@ final class QuarantineManager {
 
     private LocalPartition openLocal(
             ReplicaAssignmentChange.Assigned next, boolean isUnverified, long highWatermark) {
+        withUnverifiedProducers.remove(next.id());
         var rejection = rejected.remove(next.id());
         if (rejection != null) {
             throw rejection;
@@ -116,9 +120,7 @@ final class QuarantineManager {
                             log.logEndOffset(), highWatermark, hasLostJournal));
         }
         try {
-            if (!QuarantinePolicy.isIrreplaceable(next.assignment(), context.identity().nodeId())) {
-                log.requireVerifiedProducerState();
-            }
+            requireVerifiedIfReplaceable(log, next);
             if (next.hasPurgeOffsets()) {
                 log.inferLostCompactionState(highWatermark);
             } else {
@@ -133,6 +135,27 @@ final class QuarantineManager {
             log.close();
             throw e;
         }
+    }
+
+    private void requireVerifiedIfReplaceable(
+            PartitionLog log, ReplicaAssignmentChange.Assigned next) {
+        if (QuarantinePolicy.isIrreplaceable(next.assignment(), context.identity().nodeId())) {
+            return;
+        }
+        try {
+            log.requireVerifiedProducerState();
+        } catch (LogException.CorruptLogException e) {
+            withUnverifiedProducers.add(next.id());
+            throw e;
+        }
+    }
+
+    /// Returns whether [#open] can now succeed for a log that it has found to be corrupt.
+    boolean mayOpenAgain(ReplicaAssignmentChange.Assigned next) {
+        int nodeId = context.identity().nodeId();
+        return QuarantinePolicy.mayQuarantine(next.assignment(), nodeId)
+                || (withUnverifiedProducers.contains(next.id())
+                        && QuarantinePolicy.isIrreplaceable(next.assignment(), nodeId));
     }
 
     /// Passes the quarantined files to [RecordDisposer#onRefilled] once the replica is in the ISR.

@@ -90,6 +90,17 @@ class CorruptTransactionalLogTest {
         assertThat(follower.partition().fault()).contains(Fault.DAMAGED);
     }
 
+    @Test
+    void replicaWithCorruptRecordsOpensOnceNoOtherCanReplaceIt() {
+        follower.corrupt(RecordBatchFormat.HEADER_BYTES + 5);
+        follower.assign(1, 1, List.of(1, 2));
+        assertThat(follower.partition().fault()).contains(Fault.LOST);
+
+        follower.assign(2, 2, List.of(2));
+
+        follower.awaitFault(Fault.DAMAGED);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void truncationThatNeedsACorruptBatchReplacesTheLog(boolean isMarker) {
