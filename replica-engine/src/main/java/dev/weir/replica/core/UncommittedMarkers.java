@@ -48,9 +48,13 @@ final class UncommittedMarkers {
         if (offsets.getOrDefault(producerId, -1L) >= highWatermark) {
             return true;
         }
+        if (untrackedEndOffset <= highWatermark) {
+            return false;
+        }
         var log = context.log();
-        return untrackedEndOffset > highWatermark
-                && log.lastOffsetOf(producerId).orElse(Long.MAX_VALUE)
-                        >= log.lastStableOffset(highWatermark);
+        long lastOffset = log.lastOffsetOf(producerId).orElse(Long.MAX_VALUE);
+        // The last stable offset is never below the log start, even if a transaction began there.
+        long stableOffset = log.lastStableOffset(highWatermark);
+        return lastOffset >= stableOffset || stableOffset <= log.logStartOffset();
     }
 }

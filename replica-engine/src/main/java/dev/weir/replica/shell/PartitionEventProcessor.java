@@ -9,6 +9,7 @@ import dev.weir.log.PartitionLog;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.mailbox.Mailbox;
 import dev.weir.mailbox.MailboxHandler;
+import dev.weir.record.RecordBatch;
 import dev.weir.replica.core.CatchUpPriority;
 import dev.weir.replica.core.LookupsAwaitingFlush;
 import dev.weir.replica.core.ProduceOutcome;
@@ -544,6 +545,11 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                         : null;
         if (outcome instanceof ReplicaEvent.Appended) {
             pushStreams.onAppended(batches);
+            // A marker may have used the reserve of a disk that is still full.
+            var last = batches.getLast();
+            if (!RecordBatch.at(last, last.position()).isControl()) {
+                appendRejections.onAppended();
+            }
         }
         step(outcome);
     }
@@ -565,6 +571,9 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         } finally {
             releasePush();
         }
+        if (outcome instanceof ReplicaEvent.Appended) {
+            appendRejections.onAppended();
+        }
         step(outcome);
     }
 
@@ -574,9 +583,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
 
     private ReplicaEvent append(LongSupplier appended) {
         try {
-            var event = new ReplicaEvent.Appended(appended.getAsLong());
-            appendRejections.onAppended();
-            return event;
+            return new ReplicaEvent.Appended(appended.getAsLong());
         } catch (LogException.DiskFullException | LogException.ResourcesExhaustedException e) {
             return new ReplicaEvent.AppendRejected(
                     appendRejections.onRejected(e, context.clocks().monotonicMs()));

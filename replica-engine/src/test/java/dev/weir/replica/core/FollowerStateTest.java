@@ -726,4 +726,30 @@ class FollowerStateTest {
         assertThat(follower.take(ReplicaEffect.AdvanceLogStart.class))
                 .containsExactly(new ReplicaEffect.AdvanceLogStart(4));
     }
+
+    @Test
+    void truncationThatIsRejectedAfterCloseOpensNoSession() {
+        var session = follow(Durability.FSYNC, true).session();
+        follower.receive(OTHER, new ReplicaMessage.Diverged(session, 5, 3, 4, false));
+        assertThat(follower.take(ReplicaEffect.TruncateTo.class)).hasSize(1);
+        follower.step(new ReplicaEvent.Close());
+
+        follower.step(new ReplicaEvent.TruncationRejected(new ProduceOutcome.LogDirFull("full")));
+        follower.tick(FollowerState.MAX_BACKOFF_MS);
+
+        assertThat(opensNothing()).isTrue();
+    }
+
+    @Test
+    void isCaughtUpInCurrentEpochOnlyAtTheHighWatermarkOfARunningSession() {
+        var session = follow(Durability.FSYNC, true).session();
+        follower.log.epochs = follower.log.epochs.assign(5, 8);
+        assertThat(follower.replica.isCaughtUpInCurrentEpoch()).isFalse();
+
+        follower.receive(OTHER, new ReplicaMessage.Push(session, 5, 9, PushedBatches.NONE, 9, 0));
+        assertThat(follower.replica.isCaughtUpInCurrentEpoch()).isTrue();
+
+        follower.step(new ReplicaEvent.Close());
+        assertThat(follower.replica.isCaughtUpInCurrentEpoch()).isFalse();
+    }
 }

@@ -28,6 +28,7 @@ class FullDiskIsrTest {
 
         leader.receive(OTHER, open(1, true));
         leader.produce("full", plain(1), Acks.ALL);
+        assertThat(leader.replica.isBlockedByFullFollowers()).isTrue();
         leader.receive(OTHER, open(2, false));
         leader.produce("freed", plain(1), Acks.ALL);
 

@@ -622,4 +622,14 @@ class IsrProposalTrackerTest {
         leader.tick(1);
         assertThat(proposal().isr()).containsExactly(member(NODE), member(3));
     }
+
+    @Test
+    void leaderIsCaughtUpInItsEpochOnceItHasAppended() {
+        image(1, ALL);
+        assertThat(leader.replica.isCaughtUpInCurrentEpoch()).isFalse();
+
+        leader.log.epochs = leader.log.epochs.assign(1, 0);
+
+        assertThat(leader.replica.isCaughtUpInCurrentEpoch()).isTrue();
+    }
 }

@@ -8,6 +8,7 @@ import dev.weir.log.producer.OpenTransaction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
 import java.util.Optional;
@@ -350,13 +351,14 @@ class PartitionTransactionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"-1, 0", "0, 1", "1, 0"})
+    @CsvSource({"-1, 0, 0", "0, 0, 1", "1, 0, 0", "0, 1, 0"})
     void newLeaderWaitsForUncommittedRecordsThatMayBeTheProducersMarker(
-            long markerOffset, int acknowledgementCount) {
+            long markerOffset, long logStartOffset, int acknowledgementCount) {
         lead();
         replica.produce("committed", ReplicaHarness.plain(1), Acks.ALL);
         replica.flush();
         replica.produce("uncommitted", ReplicaHarness.plain(1), Acks.ALL);
+        replica.log.startOffset = logStartOffset;
         replica.log.lastProducerOffset =
                 markerOffset < 0 ? OptionalLong.empty() : OptionalLong.of(markerOffset);
         replica.image(ReplicaHarness.alone(2), PartitionConfig.DEFAULT);
@@ -364,5 +366,63 @@ class PartitionTransactionsTest {
         commit(1);
 
         assertThat(sent()).hasSize(acknowledgementCount);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void markerOfAnotherProducerDoesNotChangeWhenAnOutcomeIsAcknowledged(boolean isCommitted) {
+        replica.log.openTransactions =
+                List.of(
+                        new OpenTransaction(PID, (short) 3, 0),
+                        new OpenTransaction(PID + 1, (short) 3, 0));
+        lead();
+        var queryOfOther = (TransactionMessage.Query) sent().getLast();
+        commit(1);
+        appendMarker();
+        if (isCommitted) {
+            replica.flush();
+            assertThat(sent()).hasSize(1);
+        }
+        var aborted = new TransactionMessage.Denial(TransactionRejection.EPOCH_ENDED, false);
+        replica.step(
+                new ReplicaEvent.FromCoordinator(
+                        new TransactionMessage.QueryResponse(queryOfOther, aborted)));
+        appendMarker();
+
+        commit(1);
+
+        assertThat(sent()).hasSize(isCommitted ? 1 : 0);
+    }
+
+    @Test
+    void rejectedPlainBatchDropsOnlyTheAcknowledgementsThatWaitForIt() {
+        lead();
+        write("a", 0);
+        grant();
+        commit(1);
+        appendMarker();
+        replica.holdAppends = true;
+        replica.produce("plain", ReplicaHarness.plain(1), Acks.ALL);
+        commit(2);
+        replica.step(new ReplicaEvent.AppendRejected("the disk is full"));
+
+        replica.step(new ReplicaEvent.FlushDone(2));
+
+        assertThat(sent()).hasSize(1);
+    }
+
+    @Test
+    void transactionalBatchIsAdmittedAgainAfterTheBackoff() {
+        lead();
+        replica.holdAppends = true;
+        write("a", 0);
+        grant();
+        replica.step(new ReplicaEvent.AppendRejected("the disk is full"));
+
+        replica.tick(1_000);
+        write("retry", 0);
+
+        assertThat(replica.outcome("retry")).isEmpty();
+        assertThat(sent()).hasExactlyElementsOfTypes(TransactionMessage.Query.class);
     }
 }
