@@ -266,7 +266,7 @@ public final class BackupRestorer {
             if (group.isEmpty() && e.reason().equals("INVALID_REQUEST")) {
                 listener.onWarning(
                         "the offsets of the empty group id were not restored: they need feature"
-                            + " level 8");
+                                + " level 8");
             } else if (!missing.addIfFull(group, e)) {
                 throw e;
             }

@@ -158,7 +158,7 @@ class GroupGrpcHandlerTest {
         // Then
         assertThat(ExplainApiTest.codes(explain(1, "why").getFindingsList()))
                 .containsExactly(FindingCode.FINDING_CODE_GROUP_EMPTY);
-        assertRejected(() -> explain(1, ""), ErrorReason.INVALID_REQUEST);
+        assertRejected(() -> explain(1, "g".repeat(1_025)), ErrorReason.INVALID_REQUEST);
     }
 
     @Test
