@@ -26,7 +26,7 @@ final class ClusterMutations {
                                     "LogComparison",
                                     "Collections.max(ends, BY_LENGTH)",
                                     "Collections.min(ends, BY_LENGTH)")
-                            .withLikelySeed(1),
+                            .withLikelySeed(6),
                     inReplica(
                             "commits unflushed records with durability fsync",
                             "A1 Q I",
@@ -122,7 +122,7 @@ final class ClusterMutations {
                                     "BrokerHeartbeatManager",
                                     "markUnresponsive(entry.getKey(), stream.deadlineMs, brokers);",
                                     "lastProbeId++;")
-                            .withLikelySeed(21),
+                            .withLikelySeed(27),
                     inController(
                             "a leader change does not increment the leader epoch",
                             "E BROKEN",
@@ -182,7 +182,7 @@ final class ClusterMutations {
                                     "log-engine/src/main/java/dev/weir/log/segment/SegmentReader.java",
                                     "if (!range.isIntact(buffer)) {",
                                     "if (range.sizeBytes() < 0) {")
-                            .withLikelySeed(8),
+                            .withLikelySeed(14),
                     new Mutation(
                                     "repairs a corrupt range with its own corrupt bytes",
                                     "M",
@@ -202,21 +202,21 @@ final class ClusterMutations {
                                             + "            throw new"
                                             + " LogException.CorruptLogException(\n"
                                             + "                    files.log(base),")
-                            .withLikelySeed(224),
+                            .withLikelySeed(37),
                     new Mutation(
                                     "a quarantined log is not replicated again",
                                     "H M",
                                     "replica-engine/src/main/java/dev/weir/replica/recovery/QuarantinePolicy.java",
                                     "return assignment.leaderId() != PartitionAssignment.NO_LEADER",
                                     "return assignment.leaderId() < PartitionAssignment.NO_LEADER")
-                            .withLikelySeed(224),
+                            .withLikelySeed(299),
                     inController(
                                     "a wiped directory keeps its membership",
                                     "Q",
                                     "RegisterBrokerDecider",
                                     "if (!command.directories().contains(directory)",
                                     "if (command.directories().isEmpty()")
-                            .withLikelySeed(44),
+                            .withLikelySeed(35),
                     inController(
                                     "a leader keeps its leadership when it registers again",
                                     "E A1 Q H C BROKEN",
@@ -240,21 +240,21 @@ final class ClusterMutations {
                                     "return logEnd >= committedEnd || epochBefore(committedEnd) <"
                                             + " committed.uncleanEpoch();",
                                     "return logEnd >= 0 || epochBefore(committedEnd) < 0;")
-                            .withLikelySeed(742),
+                            .withLikelySeed(398),
                     inController(
                                     "an older copy of a directory keeps its membership",
                                     "Q A1",
                                     "RegisterBrokerDecider",
                                     "return !command.lastIncarnations().isEmpty()",
                                     "return command.directories().isEmpty()")
-                            .withLikelySeed(8),
+                            .withLikelySeed(37),
                     inReplica(
                                     "a follower joins before the start of the leader's epoch",
                                     "T Q",
                                     "LeaderState",
                                     "var reachesEpochStart = end >= epochStartOffset;",
                                     "var reachesEpochStart = true;")
-                            .withLikelySeed(4),
+                            .withLikelySeed(2),
                     inReplica(
                             "a follower joins below the high watermark",
                             "Q",

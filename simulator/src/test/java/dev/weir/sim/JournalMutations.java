@@ -16,7 +16,7 @@ final class JournalMutations {
                                     "SegmentedLog",
                                     "Math.min(durableEnd, journaled.flushedEndOffset())",
                                     "durableEnd")
-                            .withLikelySeed(16),
+                            .withLikelySeed(1),
                     inLog(
                             "an entry is replayed into any segment of its name",
                             "CONTENT LOST RECOVERY ALARM",

@@ -53,7 +53,7 @@ final class MistakeMutations {
                                     "RecopyPolicy",
                                     "open.purgeOffset() != leaderPurgeOffset",
                                     "false")
-                            .withLikelySeed(15),
+                            .withLikelySeed(39),
                     new Mutation(
                                     "a compacted log is continued after losing committed records",
                                     "REPLICAS_DIFFER",

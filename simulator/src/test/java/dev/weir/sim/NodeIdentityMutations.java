@@ -58,7 +58,7 @@ final class NodeIdentityMutations {
                                     GUARD,
                                     "return overlapMs >= takeoverDelayMs ?",
                                     "return elapsedMs >= 0 ?")
-                            .withLikelySeed(114),
+                            .withLikelySeed(37),
                     inController(
                             "any process at the address counts as the registered one",
                             "U",

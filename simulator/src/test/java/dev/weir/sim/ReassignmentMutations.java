@@ -87,7 +87,7 @@ final class ReassignmentMutations {
                                     TRANSITIONS,
                                     ".recovering(kept.stream().filter(before.recovering()::contains).toList())",
                                     "")
-                            .withLikelySeed(18),
+                            .withLikelySeed(48),
                     inController(
                             "a removed leader has no successor",
                             "K4",
@@ -111,7 +111,7 @@ final class ReassignmentMutations {
                                     }
                                     if (rejection.isPresent()) {\
                                     """)
-                            .withLikelySeed(56),
+                            .withLikelySeed(216),
                     inReplica(
                                     "the maximal ISR drops a replica before its removal",
                                     "Q",
@@ -131,21 +131,21 @@ final class ReassignmentMutations {
                                     "ReassignmentValidator",
                                     "return addedMayHaveRecords && !hasLiveOriginal",
                                     "return addedMayHaveRecords && original.isEmpty()")
-                            .withLikelySeed(13),
+                            .withLikelySeed(4),
                     inController(
                                     "a cancel drops added replicas that have all committed records",
                                     "K3 BROKEN",
                                     SCHEDULER,
                                     ".filter(node -> !mayHaveCommittedRecords(state, node))",
                                     ".filter(node -> !state.isLedBy(node))")
-                            .withLikelySeed(11),
+                            .withLikelySeed(7),
                     inController(
                                     "removing a replica does not raise the leader epoch",
                                     "Q T A1",
                                     SCHEDULER,
                                     "return removesReplicas &&",
                                     "return removesReplicas && state.replicas().isEmpty() &&")
-                            .withLikelySeed(42),
+                            .withLikelySeed(45),
                     inController(
                                     "decommissions a node that still has replicas",
                                     "K6",

@@ -31,7 +31,7 @@ final class TransactionMutations {
                                     "ProducerParticipation",
                                     "next.epoch() < minEpoch",
                                     "false")
-                            .withLikelySeed(5),
+                            .withLikelySeed(21),
                     // Redpanda 6018.
                     new Mutation(
                                     "a transactional batch is acknowledged before it is replicated",
@@ -47,7 +47,7 @@ final class TransactionMutations {
                                     "ShardContext",
                                     "needsProof && records.isEmpty()",
                                     "false")
-                            .withLikelySeed(33),
+                            .withLikelySeed(10),
                     // KAFKA-18575.
                     inReplica(
                                     "a batch of the next transaction is appended before the marker",
@@ -71,7 +71,7 @@ final class TransactionMutations {
                                     "TransactionDecisions",
                                     "Optional.of(lastEnd)",
                                     "Optional.<LastEnd>empty()")
-                            .withLikelySeed(2),
+                            .withLikelySeed(3),
                     // For KAFKA-9666. A fence that cannot be written is discarded with its shard,
                     // so only a lost response can leave a client behind.
                     inTransaction(
@@ -88,7 +88,7 @@ final class TransactionMutations {
                                     "CoordinatorLog",
                                     "runAfter(RETRY_MS, () -> appendFrom(records, from));",
                                     "runAfter(RETRY_MS, () -> {});")
-                            .withLikelySeed(28),
+                            .withLikelySeed(2),
                     // KAFKA-9144.
                     inLog(
                                     "a producer with an open transaction expires",
@@ -96,7 +96,7 @@ final class TransactionMutations {
                                     "producer/ProducerStates",
                                     "return isIdle(producerId, state, nowMs) &&",
                                     "return nowMs - state.lastAppendMs() >= EXPIRATION_MS ||")
-                            .withLikelySeed(12),
+                            .withLikelySeed(32),
                     // Redpanda 30003.
                     inLog(
                                     "a snapshot omits the open transactions",
@@ -122,7 +122,7 @@ final class TransactionMutations {
                                     "producer/ProducerStates",
                                     "endOffset <= transactions.lastChangeOffset()",
                                     "false")
-                            .withLikelySeed(231),
+                            .withLikelySeed(24),
                     // KAFKA-5196.
                     inLog(
                                     "an aborted record replaces the committed one",
@@ -130,7 +130,7 @@ final class TransactionMutations {
                                     "compaction/CompactionTask",
                                     "cleanedEndOffset() || isAborted(batch)",
                                     "cleanedEndOffset() || false")
-                            .withLikelySeed(2),
+                            .withLikelySeed(4),
                     // For KAFKA-8351. A pass uses one index for all segments.
                     inLog(
                                     "compaction forgets an aborted transaction after its first"
@@ -142,7 +142,7 @@ final class TransactionMutations {
                                         + " .overlapping(batch.baseOffset(), batch.nextOffset())"
                                         + " .stream().anyMatch(it -> it.firstOffset() =="
                                         + " batch.baseOffset())")
-                            .withLikelySeed(4),
+                            .withLikelySeed(1),
                     // KAFKA-13727.
                     inLog(
                                     "a pass that ends early drops the aborted index of the rest",
@@ -150,7 +150,7 @@ final class TransactionMutations {
                                     "compaction/CompactionTask",
                                     "new Pass(scannedEndOffset",
                                     "new Pass(parameters.segments().getLast().endOffset()")
-                            .withLikelySeed(72),
+                            .withLikelySeed(10),
                     // KAFKA-17507.
                     inCoordinator(
                                     "a group acknowledges an outcome before its offsets are"
@@ -178,7 +178,7 @@ final class TransactionMutations {
                                     "Group",
                                     "!hasPendingOffsets() && time.mayExpire()",
                                     "true && time.mayExpire()")
-                            .withLikelySeed(2),
+                            .withLikelySeed(23),
                     inGroup(
                                     "the offset whose commit ends last wins, not the one that was"
                                             + " sent last",
@@ -204,7 +204,7 @@ final class TransactionMutations {
                                     "LegacyProtocol",
                                     "decisions.restartTimeout();",
                                     "decisions.state();")
-                            .withLikelySeed(50),
+                            .withLikelySeed(17),
                     inTransaction(
                                     "a release names the leader epoch instead of the registration",
                                     "X1 H",
@@ -227,7 +227,7 @@ final class TransactionMutations {
                                     "ReplicaStateSnapshot",
                                     "&& areTransactionsRecovered",
                                     "&& true")
-                            .withLikelySeed(45),
+                            .withLikelySeed(128),
                     inCoordinator(
                                     "participants receive outcomes that are not committed yet",
                                     "X1 X2 X4",
