@@ -46,8 +46,11 @@ final class ComponentConfigs {
     /// The default credit of a produce stream, unless one message may be larger.
     private static final long PRODUCE_CREDIT_BYTES = 4 << 20;
 
-    /// The connection of another node is closed if a ping is unanswered for this long.
-    private static final long NODE_PING_TIMEOUT_MS = 1_500;
+    /// The connection of another node is closed if a ping is unanswered for this long. This only
+    /// frees an abandoned connection: replication, groups and transactions give up a node as soon
+    /// as the controller fences it. A shorter time would disconnect a node that is only overloaded,
+    /// while its replication streams still wait for it (ADR 0042).
+    private static final long NODE_PING_TIMEOUT_MS = 30_000;
 
     /// The time that a group member has to reconnect. A client that is still running reconnects
     /// almost immediately.

@@ -11,6 +11,7 @@ import dev.weir.broker.replication.NodeIdentity;
 import dev.weir.broker.replication.ReplicationTransport;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.storage.DataDirectories;
 
@@ -58,7 +59,11 @@ final class ReplicationTransportFactory {
                         new LocalReplicaInbox(data.partitions(), links),
                         network.channels(),
                         network.loop(),
-                        new ReplicationTransport.Resources(budgets, metrics, network::isFenced));
+                        new ReplicationTransport.Resources(
+                                budgets,
+                                metrics,
+                                network::isFenced,
+                                PauseDetector.instance()::timeoutExtensionMs));
         links.setDelegate(transport);
         return transport;
     }

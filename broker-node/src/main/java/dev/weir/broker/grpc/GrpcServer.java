@@ -82,8 +82,7 @@ public final class GrpcServer implements AutoCloseable {
     public enum PeerType {
         /// Untrusted clients. Connections have a maximum idle time and a maximum age.
         CLIENTS,
-        /// Other nodes of the cluster. Connections are kept indefinitely, and dead ones are
-        /// detected quickly.
+        /// Other nodes of the cluster. Connections are kept while they respond to pings.
         NODES
     }
 

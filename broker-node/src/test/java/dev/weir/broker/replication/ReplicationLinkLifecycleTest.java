@@ -12,6 +12,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
+import dev.weir.testkit.Await;
 
 import io.grpc.CallOptions;
 import io.grpc.Server;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -70,6 +72,23 @@ class ReplicationLinkLifecycleTest {
     void endsSilentStreamToPeerThatIsNeverFenced() throws Exception {
         followUnresponsiveLeader(
                 false, follower -> await("the stream ends", () -> !follower.broken.isEmpty()));
+    }
+
+    @Test
+    @Tag("long")
+    void overloadedNodeKeepsSilentStreamLonger() throws Exception {
+        long startNs = System.nanoTime();
+
+        followUnresponsiveLeader(
+                false,
+                follower -> {
+                    follower.timeoutExtensionMs = 400;
+                    Await.await("the stream ends").until(() -> !follower.broken.isEmpty());
+                });
+
+        assertThat(Duration.ofNanos(System.nanoTime() - startNs))
+                .as("12 s and an extension of 6.4 s")
+                .isGreaterThan(Duration.ofSeconds(17));
     }
 
     /// Runs `test` on a follower that has completed its handshake with an unresponsive leader.

@@ -57,6 +57,9 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
     /// True by default, so that a silent stream ends soon.
     volatile boolean areOthersFenced = true;
 
+    /// The extension that a node has when it is repeatedly paused.
+    volatile long timeoutExtensionMs;
+
     private final int nodeId;
     private final EventLoops loops = EventLoops.start(1);
     private final NodeMetrics metrics = new NodeMetrics();
@@ -82,7 +85,8 @@ final class TestReplicationPeer implements ReplicaInbox, ReplicationLinkMeters, 
                         this,
                         channels,
                         loops.workers(),
-                        new ReplicationTransport.Resources(budgets, this, _ -> areOthersFenced));
+                        new ReplicationTransport.Resources(
+                                budgets, this, _ -> areOthersFenced, () -> timeoutExtensionMs));
         var known = addresses.get(nodeId);
         try {
             server =

@@ -193,7 +193,8 @@ final class IncomingLinkManager {
             var established = stream;
             if (established != null) {
                 established.tick();
-            } else if (++idleTicks > ReplicationStream.HANDSHAKE_TICKS) {
+            } else if (++idleTicks
+                    > ReplicationStream.extendTicks(ReplicationStream.HANDSHAKE_TICKS, context)) {
                 calls.remove(this);
                 fail(
                         Status.DEADLINE_EXCEEDED

@@ -10,6 +10,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 
 /// The state and dependencies that all replication streams of a node share.
 ///
@@ -20,6 +21,7 @@ import java.util.function.IntPredicate;
 ///   written
 /// @param writabilityWaiters the partitions waiting for backpressure to end, by peer
 /// @param isFenced whether the controller has fenced a node
+/// @param timeoutExtensionMs see [dev.weir.replica.Clocks#timeoutExtensionMs]
 /// @param closed set when the node shuts down; ended streams are no longer reported after that
 record LinkContext(
         UUID clusterId,
@@ -30,6 +32,7 @@ record LinkContext(
         ReplicationLinkMeters meters,
         Map<ReplicationStream.Peer, WritabilityWaiters> writabilityWaiters,
         IntPredicate isFenced,
+        LongSupplier timeoutExtensionMs,
         AtomicBoolean closed) {
 
     LinkContext(NodeIdentity self, ReplicaInbox inbox, ReplicationTransport.Resources resources) {
@@ -42,6 +45,7 @@ record LinkContext(
                 resources.meters(),
                 new ConcurrentHashMap<>(),
                 resources.isFenced(),
+                resources.timeoutExtensionMs(),
                 new AtomicBoolean());
     }
 

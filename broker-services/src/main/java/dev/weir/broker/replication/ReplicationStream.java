@@ -26,7 +26,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// The stream ends at most once and then notifies every partition that used it. Every partition
 /// must then open a new session, which adds to the load of a peer that is only slow. A silent
 /// stream is therefore ended when the controller has fenced the peer, or after [#MAX_IDLE_TICKS] if
-/// only the connection has failed (ADR 0042).
+/// only the connection has failed (ADR 0042). A node that is repeatedly paused waits longer; see
+/// [#extendTicks].
 ///
 /// Ticks missed during a pause of this process count as one, and ticks during which reading was
 /// suspended do not count. Bytes of an incomplete frame count as activity. When a follower spends a
@@ -48,6 +49,13 @@ final class ReplicationStream implements FrameOutbox.Owner {
 
     /// The number of ticks without data after which a stream ends although its peer is not fenced.
     static final int MAX_IDLE_TICKS = 30;
+
+    /// The most ticks that [#extendTicks] adds.
+    private static final int MAX_EXTENSION_TICKS = 60;
+
+    /// The multiple of the node's timeout extension that [#extendTicks] adds. An event loop that
+    /// works through a burst is interrupted by many pauses before it sends again.
+    private static final int EXTENSION_FACTOR = 16;
 
     /// The maximum number of partitions tracked for one stream. Deleted partitions are never
     /// removed, so beyond this limit the stream is ended and reopened.
@@ -303,7 +311,14 @@ final class ReplicationStream implements FrameOutbox.Owner {
         if (context.isFenced().test(peer.node())) {
             return SILENT_TICKS;
         }
-        return isEstablished() ? MAX_IDLE_TICKS : HANDSHAKE_TICKS;
+        return extendTicks(isEstablished() ? MAX_IDLE_TICKS : HANDSHAKE_TICKS, context);
+    }
+
+    /// Returns how many ticks to wait for a peer that is not fenced, given the number for a healthy
+    /// machine. A node that lacks CPU assumes that its peer does too (ADR 0028).
+    static int extendTicks(int ticks, LinkContext context) {
+        long extensionMs = EXTENSION_FACTOR * context.timeoutExtensionMs().getAsLong();
+        return ticks + (int) Math.min(MAX_EXTENSION_TICKS, extensionMs / TICK_MS);
     }
 
     /// Returns whether nothing has arrived for [#SILENT_TICKS].

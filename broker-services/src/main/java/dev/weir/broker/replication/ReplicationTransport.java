@@ -19,6 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 
 /// Carries replication messages between this node and the others. It manages the streams that this
 /// node opens to leaders and those that followers open to it.
@@ -67,10 +68,13 @@ public final class ReplicationTransport implements ReplicaLinks, AutoCloseable {
     /// @param budgets limits the bytes that have been received but not yet written. Each lane has
     ///   its own budget, so that replicas that are catching up cannot starve in-sync replicas
     /// @param isFenced whether the controller has fenced a node; must be thread-safe
+    /// @param timeoutExtensionMs see [dev.weir.replica.Clocks#timeoutExtensionMs]; must be
+    ///   thread-safe
     public record Resources(
             Map<ReplicationLane, MemoryBudget> budgets,
             ReplicationLinkMeters meters,
-            IntPredicate isFenced) {
+            IntPredicate isFenced,
+            LongSupplier timeoutExtensionMs) {
 
         public Resources {
             budgets = Map.copyOf(budgets);
