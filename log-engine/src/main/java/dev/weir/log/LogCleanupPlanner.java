@@ -36,6 +36,10 @@ final class LogCleanupPlanner {
     /// The delay after a compaction that did not succeed.
     private static final long COMPACTION_BACKOFF_MS = 10 * 60 * 1_000;
 
+    /// The delay if a coordinator's log lacked the space, which another compaction may have taken
+    /// briefly. Its appends may be waiting for the space that only a compaction frees.
+    private static final long RESERVE_BACKOFF_MS = 10_000;
+
     private final SegmentedLog log;
     private final LogStartState start;
     private final LogWritabilityState lifecycle;
@@ -276,12 +280,14 @@ final class LogCleanupPlanner {
         var ready = run.pendingSwap();
         if (ready == null) {
             runningCompaction = null;
+            var failure = run.failure().orElse(null);
             if (run.madeProgress()) {
                 log.onCompacted(compactionFile.state().cleanedEndOffset());
+            } else if (usesReserve() && failure instanceof LogException.DiskFullException) {
+                earliestCompactionMs = run.startedMs() + RESERVE_BACKOFF_MS;
             } else {
                 earliestCompactionMs = run.startedMs() + COMPACTION_BACKOFF_MS;
             }
-            var failure = run.failure().orElse(null);
             if (failure != null && !lifecycle.isClosed() && !leavesLogUsable(failure)) {
                 throw lifecycle.fail(failure);
             }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.disk.ReservedSpaceDisk;
 import dev.weir.log.disk.WritePriority;
 import dev.weir.log.sim.SimulatedDisk;
@@ -49,6 +50,27 @@ class DiskReserveTest {
 
     @Test
     void compactionReturnsTheReserveThatACoordinatorHasUsed() {
+        var log = sealedCoordinatorLog();
+
+        compact(log, 0);
+        log.append(batch(builder()), 0, 0);
+
+        assertThat(log.isDiskReserveLow()).isFalse();
+    }
+
+    @Test
+    void compactionThatLackedSpaceIsRepeatedAtTheNextRetentionCheck() {
+        var log = sealedCoordinatorLog();
+        disk.limitTo(RESERVED_BYTES / 2);
+        assertThat(compact(log, 0).failure())
+                .containsInstanceOf(LogException.DiskFullException.class);
+
+        disk.limitTo(RESERVED_BYTES);
+
+        assertThat(compact(log, 60_000).madeProgress()).isTrue();
+    }
+
+    private PartitionLog sealedCoordinatorLog() {
         disk.limitTo(RESERVED_BYTES);
         var config =
                 new LogConfig(
@@ -66,14 +88,17 @@ class DiskReserveTest {
 
         assertThat(log.sealForCompaction(0)).isTrue();
         LogFixture.flush(log);
+        return log;
+    }
+
+    private static CompactionTask compact(PartitionLog log, long nowMs) {
         var task =
-                log.beginCompaction(log.logEndOffset(), 0, true, () -> true, _ -> {}).orElseThrow();
+                log.beginCompaction(log.logEndOffset(), nowMs, true, () -> true, _ -> {})
+                        .orElseThrow();
         do {
             task.run();
         } while (log.complete(task));
-        log.append(batch(builder()), 0, 0);
-
-        assertThat(log.isDiskReserveLow()).isFalse();
+        return task;
     }
 
     private static void fill(PartitionLog log) {
