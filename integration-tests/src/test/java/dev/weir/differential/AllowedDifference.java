@@ -230,10 +230,8 @@ enum AllowedDifference {
         if (d.setsConfig("compression.gzip.level", "0")) {
             return d.isError(Errors.INVALID_CONFIG, Errors.NONE);
         }
-        var intMax = Integer.toString(Integer.MAX_VALUE);
         return (d.weirFails(Errors.INVALID_CONFIG) || d.weirFails(Errors.INVALID_REQUEST))
-                && (d.setsConfig("max.message.bytes|message.max.bytes", intMax)
-                        || d.setsConfig("(log.)?retention.(bytes|ms)", "-2"));
+                && d.setsConfig("(log.)?retention.(bytes|ms)", "-2");
     }
 
     private static boolean isUncleanElection(ResponseDifference d) {

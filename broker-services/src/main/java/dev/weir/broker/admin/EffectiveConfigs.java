@@ -50,11 +50,11 @@ public record EffectiveConfigs(BrokerConfig config) {
         return ofTopic(image, topic.topicId(), TopicMetadata.of(topic).replicationFactor());
     }
 
-    /// Returns the topic's `max.message.bytes`.
+    /// Returns the topic's `max.message.bytes`, limited to the value that takes effect.
     public int maxMessageBytes(ClusterImage image, UUID topicId) {
         // The replication factor does not affect this key.
-        return Math.toIntExact(
-                resolver(image).forTopic(ConfigKeys.MAX_MESSAGE_BYTES, topicId, 1).number());
+        long bytes = resolver(image).forTopic(ConfigKeys.MAX_MESSAGE_BYTES, topicId, 1).number();
+        return Math.toIntExact(ConfigKeys.effectiveValue(ConfigKeys.MAX_MESSAGE_BYTES, bytes));
     }
 
     /// Like [#ofTopic(ClusterImage, TopicImage)], for a topic that need not be in `image`.

@@ -183,6 +183,16 @@ class KafkaConfigsTest {
     }
 
     @Test
+    void largerBatchLimitIsAcceptedAndTreatedAs32Mib() throws Exception {
+        topic("unlimited", Map.of("max.message.bytes", "2147483647"));
+
+        send("unlimited", 2_000_000, 40_000_000);
+
+        assertThatThrownBy(() -> send("unlimited", 33_600_000, 40_000_000))
+                .hasCauseInstanceOf(RecordTooLargeException.class);
+    }
+
+    @Test
     void topicCanAccept32MibBatches() throws Exception {
         topic("large", Map.of("max.message.bytes", "33554432"));
         int size = 33_500_000;

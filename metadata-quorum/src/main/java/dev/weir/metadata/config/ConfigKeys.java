@@ -244,13 +244,14 @@ public final class ConfigKeys {
     public static final ConfigKey MAX_MESSAGE_BYTES =
             new ConfigKey(
                     "max.message.bytes",
-                    new ConfigKey.Type.WholeNumber(0, 32L * MIB),
+                    new ConfigKey.Type.WholeNumber(0, Integer.MAX_VALUE),
                     "bytes",
                     "1048588",
                     false,
                     Set.of(ConfigKey.Level.TOPIC, ConfigKey.Level.BROKER, ConfigKey.Level.CLUSTER),
-                    "The maximum size of a record batch as it is sent, including its header. In a"
-                            + " node's configuration file, the key is `message.max.bytes`.");
+                    "The maximum size of a record batch as it is sent, including its header. A"
+                        + " value above 32 MiB is treated as 32 MiB. In a node's configuration"
+                        + " file, the key is `message.max.bytes`.");
 
     /// Bounds how long the committed offsets of an empty group are kept.
     public static final ConfigKey OFFSETS_RETENTION_MS =
@@ -432,8 +433,11 @@ public final class ConfigKeys {
     }
 
     /// Returns the value that takes effect for a valid numeric setting. Some keys accept Kafka's
-    /// whole range, but logs use a narrower one, which bounds the size of segments and indexes.
+    /// whole range, but logs use a narrower one, which bounds batches, segments and indexes.
     public static long effectiveValue(ConfigKey key, long value) {
+        if (key.equals(MAX_MESSAGE_BYTES)) {
+            return Math.min(value, 32L * MIB);
+        }
         if (key.equals(SEGMENT_BYTES)) {
             return Math.min(value, 1024L * MIB);
         }

@@ -140,7 +140,9 @@ public final class TopicDefaults {
     /// Returns whether two valid values of one of the [#keys] are equivalent.
     public static boolean isSame(ConfigKey key, String first, String second) {
         return switch (key.type()) {
-            case ConfigKey.Type.WholeNumber _ -> Long.parseLong(first) == Long.parseLong(second);
+            case ConfigKey.Type.WholeNumber _ ->
+                    ConfigKeys.effectiveValue(key, Long.parseLong(first))
+                            == ConfigKeys.effectiveValue(key, Long.parseLong(second));
             case ConfigKey.Type.Choice _, ConfigKey.Type.Regex _ ->
                     Set.of(first.split(",")).equals(Set.of(second.split(",")));
         };

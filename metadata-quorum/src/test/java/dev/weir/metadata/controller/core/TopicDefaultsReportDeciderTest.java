@@ -73,6 +73,22 @@ class TopicDefaultsReportDeciderTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "segment.bytes, 2147483647, 1073741824",
+        "index.interval.bytes, 0, 1024",
+        "index.interval.bytes, 2147483647, 16777216",
+        "max.message.bytes, 2147483647, 33554432"
+    })
+    void clampedDefaultIsStoredAsItsEffectiveValueAndStillMatchesTheFile(
+            String key, String inFile, String stored) {
+        bootstrapCluster(Map.of(key, inFile));
+
+        assertThat(resolve(key, Map.of())).isEqualTo(new ResolvedValue(stored, Source.FILE));
+        assertThat(TopicDefaults.isSame(ConfigKeys.key(key).orElseThrow(), inFile, stored))
+                .isTrue();
+    }
+
     @Test
     void restartedAndLaterNodesChangeNothing() {
         bootstrapCluster(Map.of(RETENTION, "5000"));
