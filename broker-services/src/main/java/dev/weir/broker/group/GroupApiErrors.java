@@ -117,6 +117,14 @@ public final class GroupApiErrors {
                             ErrorReason.GROUP_FULL,
                             name + " has reached the maximum number of members");
             case COORDINATOR_FULL -> outOfMemory(group, "see 'weir cluster health'");
+            // Clients of both protocols retry every group request after this reason.
+            case DISK_RESERVE_LOW ->
+                    ApiError.of(
+                            ErrorReason.NOT_COORDINATOR,
+                            "the coordinator of "
+                                    + name
+                                    + " has a full disk and limits the writes of this client;"
+                                    + " retry, or free space on that disk");
             case GROUP_NOT_EMPTY ->
                     ApiError.of(
                             ErrorReason.GROUP_NOT_EMPTY,

@@ -145,7 +145,7 @@ public final class GroupOffsetService {
                                 ? new GroupEvent.StableOffsetFetch(id, requested(topics, caller))
                                 : new GroupEvent.OffsetFetch(id);
         return router.authorize(caller, Operation.DESCRIBE, group)
-                .thenCompose(_ -> router.submitUncharged(group, caller, event))
+                .thenCompose(_ -> router.submit(group, caller, event))
                 .thenApply(
                         effect -> {
                             var response = (GroupEffect.OffsetFetchResponse) effect;
@@ -224,8 +224,7 @@ public final class GroupOffsetService {
             String group, Set<TopicIdPartition> ids, RequestContext caller) {
         Predicate<TopicIdPartition> isRequested =
                 ids.isEmpty() ? requested(null, caller) : ids::contains;
-        return router.submitUncharged(
-                        group, caller, id -> new GroupEvent.StableOffsetFetch(id, isRequested))
+        return router.submit(group, caller, id -> new GroupEvent.StableOffsetFetch(id, isRequested))
                 .thenCompose(
                         effect -> {
                             var response = (GroupEffect.OffsetFetchResponse) effect;

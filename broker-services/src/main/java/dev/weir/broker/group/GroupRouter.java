@@ -20,7 +20,6 @@ import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.Objects;
@@ -103,41 +102,29 @@ public record GroupRouter(
         return routes().call(caller, target, retry, request);
     }
 
-    /// Like [#submit], for a request that cannot enlarge the group.
-    CompletableFuture<GroupEffect> submitUncharged(
-            String group, RequestContext caller, LongFunction<GroupEvent> event) {
-        return submitUncharged(group, caller, coordinator.nextCallId(), Retry.ALWAYS, event);
-    }
-
-    /// Submits a request that cannot enlarge the group.
-    ///
-    /// @param retry with `IF_NOT_APPLIED`, the request fails with `CHANGE_OUTCOME_UNKNOWN` if the
-    ///   coordinator changes after it has accepted the request
-    CompletableFuture<GroupEffect> submitUncharged(
-            String group,
-            RequestContext caller,
-            long callId,
-            Retry retry,
-            LongFunction<GroupEvent> event) {
-        return send(caller.owner(), callId, retry, new Input(group, event.apply(callId)));
-    }
-
     /// Submits a request to this node's coordinator, and waits for it if it is loading.
     ///
-    /// @param caller pays for the memory that the request adds to the group
+    /// @param caller pays for the memory and the disk space that the request needs
     /// @param event creates the event from the call id
     /// @return completes on the coordinator thread; fails with an [ApiException]: the coordinator's
     ///   rejection, or `NOT_COORDINATOR`
     CompletableFuture<GroupEffect> submit(
             String group, RequestContext caller, LongFunction<GroupEvent> event) {
-        var owner = caller.owner();
-        long callId = coordinator.nextCallId();
-        return send(owner, callId, Retry.ALWAYS, new Input(group, event.apply(callId), owner));
+        return submit(group, caller, coordinator.nextCallId(), Retry.ALWAYS, event);
     }
 
-    private CompletableFuture<GroupEffect> send(
-            ResourceOwner owner, long callId, Retry retry, Input input) {
-        var group = input.group();
+    /// Submits a request with a given call id.
+    ///
+    /// @param retry with `IF_NOT_APPLIED`, the request fails with `CHANGE_OUTCOME_UNKNOWN` if the
+    ///   coordinator changes after it has accepted the request
+    CompletableFuture<GroupEffect> submit(
+            String group,
+            RequestContext caller,
+            long callId,
+            Retry retry,
+            LongFunction<GroupEvent> event) {
+        var owner = caller.owner();
+        var input = new Input(group, event.apply(callId), owner);
         var result = new CompletableFuture<GroupEffect>();
         coordinator.submitWhenLoaded(
                 owner,
@@ -179,7 +166,7 @@ public record GroupRouter(
     ///
     /// @return completes on the coordinator thread; fails with `UNKNOWN_GROUP` or `NOT_COORDINATOR`
     public CompletableFuture<GroupSnapshot> snapshot(String group, RequestContext caller) {
-        return submitUncharged(group, caller, GroupEvent.DescribeGroup::new)
+        return submit(group, caller, GroupEvent.DescribeGroup::new)
                 .thenApply(effect -> ((GroupEffect.DescribeResponse) effect).group());
     }
 

@@ -202,7 +202,7 @@ public final class GroupService {
         var request =
                 LeaderRequest.<Void>of(
                         () ->
-                                router.submitUncharged(
+                                router.submit(
                                                 group,
                                                 caller,
                                                 router.coordinator().nextCallId(),
@@ -227,8 +227,7 @@ public final class GroupService {
     /// Deletes a group of this node, which must have no members.
     public CompletableFuture<?> deleteLocal(String group, RequestContext caller) {
         return router.authorize(caller, Operation.DELETE, group)
-                .thenCompose(
-                        _ -> router.submitUncharged(group, caller, GroupEvent.DeleteGroup::new));
+                .thenCompose(_ -> router.submit(group, caller, GroupEvent.DeleteGroup::new));
     }
 
     /// Opens the stream of a member whose assignment the coordinator pushes.
@@ -298,7 +297,7 @@ public final class GroupService {
                             () -> {
                                 // The same owner keeps this event behind the join.
                                 var _ =
-                                        router.submitUncharged(
+                                        router.submit(
                                                 group, caller, callId, Retry.ALWAYS, _ -> closed);
                             });
                     return request.apply(callId);

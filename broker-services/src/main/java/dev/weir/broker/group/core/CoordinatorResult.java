@@ -43,11 +43,14 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
     private final List<LongConsumer> afterCommitTasks = new ArrayList<>();
     private boolean confirmsLeadership;
     private boolean requiresConfirmation;
+    private long writtenBytes;
+    private long tombstoneBytes;
 
     /// Applies a record to `contents` immediately and queues it for the log. Only the last record
     /// for each key is written.
     void write(GroupStateRecord record, PersistentGroupState contents) {
         contents.apply(record);
+        count(record);
         if (record instanceof GroupStateRecord.GroupEmptied) {
             // Before the removal of the last member. If only that survived a failover, the
             // retention of the offsets would count from their last commit, and they could expire at
@@ -72,7 +75,24 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
     /// Like [#write], for a member's new assignment, which is written after all other records.
     void writeAssignment(GroupStateRecord.MemberSaved member, PersistentGroupState contents) {
         contents.apply(member);
+        count(member);
         assignmentRecords.put(member.key(), member);
+    }
+
+    private void count(GroupStateRecord record) {
+        long bytes = GroupDiskSizes.ofRecord(record);
+        writtenBytes += bytes;
+        tombstoneBytes += GroupDiskSizes.isTombstone(record) ? bytes : 0;
+    }
+
+    /// Returns the estimated size of all records so far, as if none had replaced another.
+    long writtenBytes() {
+        return writtenBytes;
+    }
+
+    /// Returns the part of [#writtenBytes] that is for tombstones.
+    long tombstoneBytes() {
+        return tombstoneBytes;
     }
 
     /// Ensures that the records so far are written before all later ones, for a change that is
@@ -91,6 +111,7 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
     /// @param isRequired whether the effects also wait while the partition refuses writes
     void confirmLeadership(boolean isRequired) {
         confirmsLeadership = true;
+        writtenBytes += GroupDiskSizes.ofRecord(NO_OP);
         requiresConfirmation |= isRequired;
     }
 

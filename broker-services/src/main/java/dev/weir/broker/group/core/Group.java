@@ -131,7 +131,12 @@ final class Group {
             expire(time, result);
         }
         if (!footprint.admits(event, caller, image)) {
-            rejectForMemory(event, time, result);
+            reject(
+                    event,
+                    GroupError.COORDINATOR_FULL,
+                    ClassicGroupError.COORDINATOR_FULL,
+                    time,
+                    result);
             return;
         }
         var before = membership();
@@ -203,35 +208,51 @@ final class Group {
         footprint.update(hasNoState(), null);
     }
 
-    private void rejectForMemory(
-            GroupEvent event, CoordinatorTimestamp time, CoordinatorResult result) {
-        var full = Optional.of(GroupError.COORDINATOR_FULL);
+    /// Returns the estimated size of the group in a compacted log, in bytes.
+    long storedBytes() {
+        return GroupDiskSizes.ofState(name, footprint.stateBytes());
+    }
+
+    /// Returns the growth of [#storedBytes] that must fit for an event to be admitted.
+    long storedGrowthBytes(GroupEvent event, ClusterImage image) {
+        return GroupDiskSizes.ofState(name, footprint.stateGrowthBytes(event, image));
+    }
+
+    /// Responds to an event that [GroupDiskBudget] has refused, with an error that clients retry.
+    void rejectForDisk(GroupEvent event, CoordinatorTimestamp time, CoordinatorResult result) {
+        reject(event, GroupError.DISK_RESERVE_LOW, ClassicGroupError.NOT_COORDINATOR, time, result);
+    }
+
+    private void reject(
+            GroupEvent event,
+            GroupError reason,
+            ClassicGroupError classicReason,
+            CoordinatorTimestamp time,
+            CoordinatorResult result) {
+        var error = Optional.of(reason);
         switch (event) {
-            case GroupEvent.Joined joined -> endStream(joined.stream(), time, result);
-            case GroupEvent.Committed commit -> endStream(commit.stream(), time, result);
-            case GroupEvent.Heartbeat heartbeat -> respond(heartbeat.callId(), full, result);
-            case GroupEvent.AlterOffsets request -> respond(request.callId(), full, result);
-            case GroupEvent.TransactionalCommit commit -> respond(commit.callId(), full, result);
+            case GroupEvent.Joined joined -> endStream(joined.stream(), reason, time, result);
+            case GroupEvent.Committed commit -> endStream(commit.stream(), reason, time, result);
+            case GroupEvent.Heartbeat heartbeat -> respond(heartbeat.callId(), error, result);
+            case GroupEvent.AlterOffsets request -> respond(request.callId(), error, result);
+            case GroupEvent.TransactionalCommit commit -> respond(commit.callId(), error, result);
+            case GroupEvent.OffsetFetch(long callId) -> respond(callId, error, result);
+            case GroupEvent.StableOffsetFetch(long callId, _) -> respond(callId, error, result);
             case GroupEvent.OffsetCommit commit ->
-                    respond(
-                            commit.callId(),
-                            Optional.of(ClassicGroupError.COORDINATOR_FULL),
-                            List.of(),
-                            result);
+                    respond(commit.callId(), Optional.of(classicReason), List.of(), result);
             case GroupEvent.Classic(var request) ->
                     result.addEffect(
                             new GroupEffect.ClassicReply(
-                                    request.callId(),
-                                    new ClassicResponse.Rejected(
-                                            ClassicGroupError.COORDINATOR_FULL)));
+                                    request.callId(), new ClassicResponse.Rejected(classicReason)));
             default ->
                     throw new IllegalStateException(
-                            "the memory budget rejected an event that needs no memory: " + event);
+                            "a budget rejected an event that needs no space: " + event);
         }
     }
 
-    private void endStream(long stream, CoordinatorTimestamp time, CoordinatorResult result) {
-        result.addEffect(new GroupEffect.StreamEnded(stream, GroupError.COORDINATOR_FULL));
+    private void endStream(
+            long stream, GroupError reason, CoordinatorTimestamp time, CoordinatorResult result) {
+        result.addEffect(new GroupEffect.StreamEnded(stream, reason));
         consumers.handle(new GroupEvent.Disconnected(stream), time, result);
     }
 

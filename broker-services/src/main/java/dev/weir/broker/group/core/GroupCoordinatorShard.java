@@ -29,6 +29,7 @@ public final class GroupCoordinatorShard
 
     private final GroupCoordinatorSettings settings;
     private final GroupMemoryBudget memory;
+    private final GroupDiskBudget disk = new GroupDiskBudget();
     private final TopicIdPartition partition;
     private final int leaderEpoch;
     private final SortedMap<String, Group> groups = new TreeMap<>();
@@ -122,6 +123,11 @@ public final class GroupCoordinatorShard
     }
 
     @Override
+    public void setDiskReserveLow(boolean isLow) {
+        disk.setReserveLow(isLow);
+    }
+
+    @Override
     public void handle(Input input, CoordinatorTimestamp time) {
         if (transactions != null
                 || input.event() instanceof GroupEvent.TransactionalCommit
@@ -143,7 +149,17 @@ public final class GroupCoordinatorShard
         var name = input.group();
         boolean isNew = !groups.containsKey(name);
         var group = group(name);
-        group.handle(input.event(), input.owner(), time, image, pending);
+        if (disk.admits(group, input, image, time.nowMs())) {
+            disk.charge(
+                    group,
+                    input.owner(),
+                    pending,
+                    time.nowMs(),
+                    () -> group.handle(input.event(), input.owner(), time, image, pending));
+        } else {
+            group.rejectForDisk(input.event(), time, pending);
+            disk.onRefused(pending, time.nowMs());
+        }
         if (isNew && group.isBlank()) {
             groups.remove(name);
         } else {
@@ -187,7 +203,10 @@ public final class GroupCoordinatorShard
         if (transactions != null) {
             transactions.tick(time);
         }
-        groups.values().forEach(group -> group.expire(time, pending));
+        for (var group : groups.values()) {
+            change(group, time, () -> group.expire(time, pending));
+        }
+        disk.expire(time.nowMs());
         dirtyGroups.addAll(groups.keySet());
     }
 
@@ -197,6 +216,11 @@ public final class GroupCoordinatorShard
     public long deadlineMs() {
         long deadlineMs = transactions == null ? MemberSession.NEVER : transactions.deadlineMs();
         return groups.values().stream().mapToLong(Group::deadlineMs).reduce(deadlineMs, Math::min);
+    }
+
+    /// Runs a change of a group that no request causes directly.
+    private void change(Group group, CoordinatorTimestamp time, Runnable change) {
+        disk.charge(group, null, pending, time.nowMs(), change);
     }
 
     private Group group(String name) {
@@ -215,7 +239,7 @@ public final class GroupCoordinatorShard
     public Result<GroupEffect, GroupStateRecord> drain(CoordinatorTimestamp time) {
         for (var name : dirtyGroups) {
             var group = group(name);
-            group.reconcile(image, time, pending);
+            change(group, time, () -> group.reconcile(image, time, pending));
             if (group.hasNoState()) {
                 groups.remove(name);
             } else if (transactions != null && group.hasPendingOffsets()) {
@@ -247,8 +271,15 @@ public final class GroupCoordinatorShard
         }
 
         @Override
-        public void endTransaction(String name, long producerId, boolean isCommit, long wallMs) {
-            group(name).endTransaction(producerId, isCommit, image, wallMs, pending);
+        public void endTransaction(
+                String name, long producerId, boolean isCommit, CoordinatorTimestamp time) {
+            var group = group(name);
+            change(
+                    group,
+                    time,
+                    () ->
+                            group.endTransaction(
+                                    producerId, isCommit, image, time.wallMs(), pending));
             dirtyGroups.add(name);
         }
 

@@ -18,6 +18,8 @@ public enum GroupError {
     GROUP_FULL,
     /// The caller has used up its share of the memory for groups.
     COORDINATOR_FULL,
+    /// The disk is full, and the caller has used up its part of the reserve. It may retry.
+    DISK_RESERVE_LOW,
     /// The group to delete has members, or members own the partitions whose offsets were to be
     /// altered.
     GROUP_NOT_EMPTY,

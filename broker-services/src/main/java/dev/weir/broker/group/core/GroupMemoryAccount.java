@@ -95,6 +95,18 @@ final class GroupMemoryAccount {
         return isAdmitted;
     }
 
+    /// Returns the heap size of the state that the log stores.
+    long stateBytes() {
+        return contents.heapBytes() + classic.heapBytes() + reservedBytes;
+    }
+
+    /// Returns how much an event may add to [#stateBytes] permanently. Temporary growth counts as
+    /// one byte, so that a transaction of any size fits unless a limit is already reached.
+    long stateGrowthBytes(GroupEvent event, ClusterImage image) {
+        var growth = growth(event, image);
+        return Math.max(growth.stateBytes, Long.signum(growth.temporaryBytes));
+    }
+
     private void reserve(List<TopicSelector> selectors) {
         if (selectors.isEmpty()) {
             return;

@@ -55,7 +55,8 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         void apply(Input input, CoordinatorTimestamp time);
 
         /// Commits or discards a producer's pending offsets in a group.
-        void endTransaction(String name, long producerId, boolean isCommit, long wallMs);
+        void endTransaction(
+                String name, long producerId, boolean isCommit, CoordinatorTimestamp time);
 
         /// Returns the shard's latest metadata image.
         ClusterImage image();
@@ -239,7 +240,7 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         long producerId = next.producerId();
         abortTimesMs.remove(producerId);
         var names = Objects.requireNonNull(groupsByProducer.remove(producerId));
-        names.forEach(name -> groups.endTransaction(name, producerId, isCommitted, time.wallMs()));
+        names.forEach(name -> groups.endTransaction(name, producerId, isCommitted, time));
         // Otherwise a prefix of the log could have pending offsets of this transaction and of the
         // producer's next one, which would then share one outcome.
         groups.result().keepOrder();

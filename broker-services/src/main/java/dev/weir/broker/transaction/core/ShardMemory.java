@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
+import dev.weir.broker.coordinator.core.LowDiskGrowth;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -20,17 +19,8 @@ final class ShardMemory {
     /// At least the size of a new id with the longest name, client and owner.
     private static final int MAX_NEW_ID_BYTES = 4_500;
 
-    /// How much each user or address may add while the disk's reserve is low. Compaction cannot
-    /// free the space of new ids and participants, and open transactions need it for their
-    /// decisions.
-    private static final int MAX_LOW_DISK_GROWTH_BYTES = 64 << 10;
-
     private final FairShare share;
-
-    /// The positive growth of each user or address since the reserve became low, in bytes.
-    private final Map<ResourceOwner, Long> lowDiskGrowth = new HashMap<>();
-
-    private boolean isDiskReserveLow;
+    private final LowDiskGrowth disk = new LowDiskGrowth();
 
     ShardMemory(long limitBytes) {
         share = new FairShare(limitBytes);
@@ -45,36 +35,23 @@ final class ShardMemory {
         if (bytes != 0) {
             share.add(owner, bytes);
         }
-        if (isDiskReserveLow
-                && lowDiskGrowth.merge(owner.withoutClientId(), bytes, Long::sum) <= 0) {
-            lowDiskGrowth.remove(owner.withoutClientId());
-        }
+        disk.add(owner, bytes);
     }
 
     boolean isDiskReserveLow() {
-        return isDiskReserveLow;
+        return disk.isReserveLow();
     }
 
     void setDiskReserveLow(boolean isLow) {
-        isDiskReserveLow = isLow;
-        if (!isLow) {
-            lowDiskGrowth.clear();
-        }
-    }
-
-    private boolean fitsOnDisk(ResourceOwner owner, long bytes) {
-        return !isDiskReserveLow
-                || bytes == 0
-                || lowDiskGrowth.getOrDefault(owner.withoutClientId(), 0L) + bytes
-                        <= MAX_LOW_DISK_GROWTH_BYTES;
+        disk.setReserveLow(isLow);
     }
 
     boolean admitsNewId(ResourceOwner owner, long bytes) {
-        return fitsOnDisk(owner, bytes) && share.admitsNewItem(owner, bytes);
+        return disk.admits(owner, bytes) && share.admitsNewItem(owner, bytes);
     }
 
     boolean admitsGrowth(ResourceOwner owner, long bytes) {
-        return fitsOnDisk(owner, bytes) && share.admits(owner, bytes);
+        return disk.admits(owner, bytes) && share.admits(owner, bytes);
     }
 
     /// Returns the owner of an existing id after `caller` has initialized it. This never fails. If
@@ -85,7 +62,7 @@ final class ShardMemory {
 
     /// Returns the result of a request that the owner's share has no room for.
     TransactionResult.Overloaded refusal(ResourceOwner owner) {
-        if (isDiskReserveLow) {
+        if (disk.isReserveLow()) {
             return new TransactionResult.Overloaded(
                     "disk space for new transactional ids and participants",
                     "free space on the disk of the transaction coordinator");

@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
 /// Tests that the memory for consumer groups is divided among their owners.
@@ -293,6 +294,109 @@ class GroupOwnersTest {
         assertThat(memory.usedBytes()).isBetween(LIMIT_BYTES / 2, LIMIT_BYTES * 8 / 10);
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void lowDiskReserveRefusesNewGroupsOnlyOfTheUserThatKeepsAddingThem(Request request) {
+        lowerDiskReserve();
+
+        repeatUntilRefused(
+                2_000,
+                i -> {
+                    groups.nowMs += 5_000;
+                    send(HEAVY, request, "group-" + i);
+                });
+
+        assertAdmitted(() -> send(ANNA, request, "anna"));
+        groups.shard.setDiskReserveLow(false);
+        assertAdmitted(() -> send(HEAVY, request, "later"));
+    }
+
+    @Test
+    void lowDiskReserveLimitsTheRateOfCommitsThatAddNoState() {
+        lowerDiskReserve();
+
+        repeatUntilRefused(32, _ -> commit(HEAVY, "shared", 0, LARGE_METADATA));
+
+        assertAdmitted(() -> commit(ANNA, "shared", 0, LARGE_METADATA));
+        for (int i = 0; i < 100; i++) {
+            groups.nowMs += 10_000;
+            assertAdmitted(() -> commit(HEAVY, "shared", 0, LARGE_METADATA));
+        }
+    }
+
+    @Test
+    void lowDiskReserveCountsTheTombstonesOfDeletedGroups() {
+        lowerDiskReserve();
+
+        repeatUntilRefused(
+                1_000,
+                i -> {
+                    groups.nowMs += 5_000;
+                    commit(HEAVY, "group-" + i, 0, "");
+                    groups.handle("group-" + i, new GroupEvent.DeleteGroup(groups.nextCallId()));
+                });
+    }
+
+    @Test
+    void refusalsForTheDiskWriteOneRecordPerSecond() {
+        lowerDiskReserve();
+        repeatUntilRefused(
+                1_000, _ -> groups.handle(new GroupEvent.OffsetFetch(groups.nextCallId())));
+        groups.log.clear();
+
+        for (int i = 0; i < 20; i++) {
+            groups.nowMs += 100;
+            commit(HEAVY, "group", 0, LARGE_METADATA);
+        }
+
+        assertThat(groups.log).extracting(GroupStateRecord::group).containsExactly("", "");
+    }
+
+    @Test
+    void transactionsKeepEndingWhileTheDiskReserveIsLow() {
+        lowerDiskReserve();
+        var partition = GroupFixture.partition("t", 0);
+        var producer = new TransactionFixture(groups, 1);
+        for (int i = 0; i < 500; i++) {
+            groups.nowMs += 1_000;
+            assertAdmitted(() -> producer.send(NO_MEMBER, partition, 1));
+            producer.commit();
+        }
+        producer.send(NO_MEMBER, partition, 7);
+        repeatUntilRefused(1_000, i -> commit(HEAVY, "other-" + i, 0, ""));
+
+        producer.commit();
+
+        assertThat(groups.snapshot().offsets().get(partition).offset()).isEqualTo(7);
+    }
+
+    private void lowerDiskReserve() {
+        groups.failOver(new GroupMemoryBudget(Long.MAX_VALUE));
+        groups.shard.setDiskReserveLow(true);
+        groups.owner = HEAVY;
+    }
+
+    private void repeatUntilRefused(int maxCount, IntConsumer request) {
+        int count = 0;
+        do {
+            assertThat(count).isLessThan(maxCount);
+            groups.effects.clear();
+            request.accept(count++);
+        } while (groups.effects.stream().noneMatch(GroupOwnersTest::isRefusedForDisk));
+        assertThat(count).isGreaterThan(10);
+    }
+
+    private void assertAdmitted(Runnable request) {
+        groups.effects.clear();
+        request.run();
+        assertThat(groups.effects).noneMatch(GroupOwnersTest::isRefusedForDisk);
+    }
+
+    private static boolean isRefusedForDisk(GroupEffect effect) {
+        return isRejectedWith(
+                effect, GroupError.DISK_RESERVE_LOW, ClassicGroupError.NOT_COORDINATOR);
+    }
+
     private List<String> createTopicsWithLongNames() {
         var names = IntStream.range(0, 20).mapToObj(i -> "x".repeat(240) + i).toList();
         names.forEach(name -> groups.createTopic(name, 1));
@@ -390,15 +494,19 @@ class GroupOwnersTest {
     }
 
     private static boolean isRejected(GroupEffect effect) {
+        return isRejectedWith(
+                effect, GroupError.COORDINATOR_FULL, ClassicGroupError.COORDINATOR_FULL);
+    }
+
+    private static boolean isRejectedWith(
+            GroupEffect effect, GroupError reason, ClassicGroupError classicReason) {
         return switch (effect) {
-            case GroupEffect.StreamEnded(_, var error) -> error == GroupError.COORDINATOR_FULL;
-            case GroupEffect.StatusResponse(_, var error) ->
-                    error.equals(Optional.of(GroupError.COORDINATOR_FULL));
+            case GroupEffect.StreamEnded(_, var error) -> error == reason;
+            case GroupEffect.StatusResponse(_, var error) -> error.equals(Optional.of(reason));
             case GroupEffect.OffsetCommitResponse(_, var error, _) ->
-                    error.equals(Optional.of(ClassicGroupError.COORDINATOR_FULL));
+                    error.equals(Optional.of(classicReason));
             case GroupEffect.ClassicReply(_, var response) ->
-                    response.equals(
-                            new ClassicResponse.Rejected(ClassicGroupError.COORDINATOR_FULL));
+                    response.equals(new ClassicResponse.Rejected(classicReason));
             default -> false;
         };
     }

@@ -28,6 +28,6 @@ public enum ClassicGroupError {
     /// A member of the consumer protocol committed with a request that has no member epoch.
     MEMBER_EPOCH_REQUIRED,
     /// This node is not, or is no longer, the group's coordinator. The client must look it up
-    /// again.
+    /// again. Also used if the caller has used up its part of a full disk's reserve.
     NOT_COORDINATOR
 }

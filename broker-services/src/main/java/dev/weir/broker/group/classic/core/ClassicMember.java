@@ -53,7 +53,7 @@ public record ClassicMember(
     }
 
     /// Returns an upper bound on the encoded size of the assignment and all protocols, in bytes.
-    long sizeBytes() {
+    public long sizeBytes() {
         long bytes = assignment.length();
         for (var protocol : protocols) {
             bytes += protocol.name().length() + FRAMING_BYTES + protocol.metadata().length();
