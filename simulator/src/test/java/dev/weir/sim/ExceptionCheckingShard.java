@@ -5,6 +5,8 @@ import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.metadata.image.ClusterImage;
 
+import java.util.List;
+
 /// Turns the exceptions of a coordinator shard into violations. The runtime would otherwise hide
 /// them by reloading the shard.
 record ExceptionCheckingShard<
@@ -53,6 +55,11 @@ record ExceptionCheckingShard<
         } catch (RuntimeException e) {
             throw new InvariantViolation("BROKEN", e.toString(), e);
         }
+    }
+
+    @Override
+    public List<F> takeImmediateEffects() {
+        return shard.takeImmediateEffects();
     }
 
     @Override

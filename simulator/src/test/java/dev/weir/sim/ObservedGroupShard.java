@@ -84,6 +84,11 @@ abstract class ObservedGroupShard
     }
 
     @Override
+    public final List<GroupEffect> takeImmediateEffects() {
+        return get(shard::takeImmediateEffects);
+    }
+
+    @Override
     public final Result<GroupEffect, GroupStateRecord> drain(CoordinatorTimestamp time) {
         var result = get(() -> shard.drain(time));
         var records = result.records();

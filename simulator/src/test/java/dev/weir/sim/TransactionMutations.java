@@ -218,7 +218,7 @@ final class TransactionMutations {
                                     "an initialization does not wait for earlier outcomes",
                                     "S",
                                     "TransactionalIdCoordinator",
-                                    "boolean isReady = !participants.awaitsLeaders(state())",
+                                    "boolean isReady = participants.areOutcomesVisible(state())",
                                     "boolean isReady = true")
                             .withLikelySeed(4),
                     inReplica(

@@ -151,6 +151,7 @@ final class ShardRuntime<
                 () -> {
                     var time = environment.now();
                     input.accept(time);
+                    shard.takeImmediateEffects().forEach(this::deliver);
                     if (inFlight == null) {
                         drain(time);
                     }

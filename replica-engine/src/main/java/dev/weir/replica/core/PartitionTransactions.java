@@ -128,15 +128,19 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
         isRecovering = isRecovering && participant.isRecovering();
     }
 
-    /// Returns `false` for the outcomes of a producer that has nothing open here, unless this
-    /// leader may have lost the producer's records unnoticed.
+    /// Returns `false` for the outcomes of a producer that has nothing open here, once the ELR has
+    /// had time to compare logs.
     private boolean mayConcernRecords(TransactionMessage.ToParticipant message) {
-        int committedEpoch =
-                context.log().epochs().epochAt(context.highWatermark().offset() - 1).orElse(0);
         return context.comparisonWindow().isOpen()
-                || committedEpoch < context.committed().reopenedEpoch()
                 || !(message instanceof TransactionMessage.Outcomes outcomes)
                 || outcomes.runs().stream().anyMatch(run -> participant.isActive(run.producerId()));
+    }
+
+    /// Returns whether the log was read from disk, and no other replica has confirmed it since.
+    private boolean mayHaveLostRecords() {
+        return context.committed().isLeaderAloneWithElr()
+                && context.log().epochs().epochAt(context.highWatermark().offset() - 1).orElse(0)
+                        < context.committed().reopenedEpoch();
     }
 
     void onTick() {
@@ -230,7 +234,8 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
 
     @Override
     public void sendWhenCommitted(
-            TransactionMessage.Acknowledgement message, List<OutcomeRun> runs) {
+            TransactionMessage.Acknowledgement acknowledgement, List<OutcomeRun> runs) {
+        var message = mayHaveLostRecords() ? acknowledgement.asProvisional() : acknowledgement;
         if (runs.stream().noneMatch(run -> markers.mayContain(run.producerId()))) {
             context.emit(new ReplicaEffect.SendToCoordinator(message));
         } else if (acknowledgements.size() < MAX_PENDING_ACKNOWLEDGEMENTS) {

@@ -93,11 +93,21 @@ public sealed interface TransactionMessage {
     /// @param registration higher than every registration that this leader has used so far
     /// @param isReleased whether the participant has discarded all its registrations for the
     ///   producer, and so needs no further outcomes
+    /// @param isProvisional whether this holds only for the sender's log, which may lack committed
+    ///   records. An initialization may complete, but the next leader still needs the outcomes
     record Acknowledgement(
             TopicIdPartition participant,
             long producerId,
             long sequence,
             ParticipantRegistration registration,
-            boolean isReleased)
-            implements ToCoordinator {}
+            boolean isReleased,
+            boolean isProvisional)
+            implements ToCoordinator {
+
+        /// Returns a provisional copy, which does not release the participant.
+        public Acknowledgement asProvisional() {
+            return new Acknowledgement(
+                    participant, producerId, sequence, registration, false, true);
+        }
+    }
 }

@@ -52,7 +52,8 @@ public final class TransactionParticipant<W> {
         void send(TransactionMessage.Query query);
 
         /// Sends an acknowledgement, but not before the ends of all transactions of the producers
-        /// in `runs` are committed, including those that earlier leaders have stored.
+        /// in `runs` are committed, including those that earlier leaders have stored. It must not
+        /// wait if they already are, and must be provisional if the host may have lost records.
         void sendWhenCommitted(
                 TransactionMessage.Acknowledgement acknowledgement, List<OutcomeRun> runs);
     }
@@ -138,7 +139,8 @@ public final class TransactionParticipant<W> {
                         outcomes.producerId(),
                         outcomes.runs().getLast().sequence(),
                         nextRegistration(),
-                        find(outcomes.producerId()) == null),
+                        find(outcomes.producerId()) == null,
+                        false),
                 outcomes.runs());
     }
 

@@ -328,9 +328,9 @@ class PartitionTransactionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, 1", "1, 0"})
-    void leaderBelowTheMinimumIsrAcknowledgesUnlessItMayHaveLostRecords(
-            int reopenedEpoch, int acknowledgementCount) {
+    @CsvSource({"0, false", "1, true"})
+    void leaderBelowTheMinimumIsrAcknowledgesProvisionallyIfItMayHaveLostRecords(
+            int reopenedEpoch, boolean isProvisional) {
         var replicas = List.of(ReplicaHarness.NODE, ReplicaHarness.OTHER);
         var alone =
                 ReplicaHarness.assignment(
@@ -347,7 +347,10 @@ class PartitionTransactionsTest {
         replica.tick(LogComparisonWindow.TIMEOUT_MS);
         commit(1);
 
-        assertThat(sent()).hasSize(acknowledgementCount);
+        assertThat(sent())
+                .map(TransactionMessage.Acknowledgement.class::cast)
+                .extracting(TransactionMessage.Acknowledgement::isProvisional)
+                .containsExactly(isProvisional);
     }
 
     @ParameterizedTest

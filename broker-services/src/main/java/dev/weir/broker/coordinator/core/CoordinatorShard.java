@@ -22,7 +22,8 @@ import java.util.List;
 /// @param <R> the type of records; compaction keeps only the last one for each key
 public interface CoordinatorShard<E, F extends CoordinatorShard.Effect, R> {
 
-    /// A message from a shard, which is delivered only after all earlier records are committed.
+    /// A message from a shard. As part of a [Result], it is delivered only after all earlier
+    /// records are committed.
     interface Effect {
 
         /// The recipient of an effect that is not for a stream or call. No call has this id.
@@ -82,6 +83,12 @@ public interface CoordinatorShard<E, F extends CoordinatorShard.Effect, R> {
     /// previous result is still being appended, once after its commit, so costly work can be
     /// deferred to it.
     Result<F, R> drain(CoordinatorTimestamp time);
+
+    /// Removes and returns the effects that depend on no uncommitted record. Called after each
+    /// input, even during an append, so they can overtake other effects.
+    default List<F> takeImmediateEffects() {
+        return List.of();
+    }
 
     /// Releases the shard's resources. Called once, possibly before [#onLoaded].
     void close();

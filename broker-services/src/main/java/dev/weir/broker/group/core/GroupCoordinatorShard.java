@@ -253,6 +253,11 @@ public final class GroupCoordinatorShard
         return result;
     }
 
+    @Override
+    public List<GroupEffect> takeImmediateEffects() {
+        return transactions == null ? List.of() : transactions.takeImmediateEffects();
+    }
+
     private ResourceOwner ownerOf(String name) {
         var group = groups.get(name);
         return group == null ? ResourceOwner.UNKNOWN : group.owner();

@@ -72,6 +72,7 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
             ResourceOwner owner,
             boolean mayWait) {}
 
+    private final TopicIdPartition partition;
     private final Groups groups;
     private final TransactionParticipant<Write> participant;
     private final DelayedRequests delayed = new DelayedRequests();
@@ -86,10 +87,16 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
     /// meanwhile, so the participant must admit them again.
     private final List<Write> resumed = new ArrayList<>();
 
+    /// The number of each producer's transactions whose end is not committed to the log yet.
+    private final Map<Long, Integer> uncommittedEnds = new HashMap<>();
+
+    private final List<GroupEffect> immediateEffects = new ArrayList<>();
+    private boolean hasCommittedAnEnd;
     private CoordinatorTimestamp time;
 
     GroupTransactions(
             TopicIdPartition partition, int leaderEpoch, Groups groups, CoordinatorTimestamp time) {
+        this.partition = partition;
         this.groups = groups;
         this.time = time;
         this.participant = new TransactionParticipant<>(partition, leaderEpoch, this);
@@ -244,6 +251,8 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         // Otherwise a prefix of the log could have pending offsets of this transaction and of the
         // producer's next one, which would then share one outcome.
         groups.result().keepOrder();
+        uncommittedEnds.merge(producerId, 1, Integer::sum);
+        groups.result().afterCommit(_ -> onEndCommitted(producerId));
         // The participant admits the producer's next offsets as soon as this method returns.
         for (var name : names) {
             var offsets =
@@ -251,6 +260,11 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
             delayed.takeReady(name, event -> !offsets.blocking(event).isEmpty())
                     .forEach(this::resume);
         }
+    }
+
+    private void onEndCommitted(long producerId) {
+        uncommittedEnds.computeIfPresent(producerId, (_, count) -> count == 1 ? null : count - 1);
+        hasCommittedAnEnd = true;
     }
 
     @Override
@@ -261,6 +275,32 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
     @Override
     public void sendWhenCommitted(
             TransactionMessage.Acknowledgement acknowledgement, List<OutcomeRun> runs) {
-        groups.result().addEffect(new GroupEffect.SendMessage(acknowledgement));
+        if (runs.stream().anyMatch(run -> uncommittedEnds.containsKey(run.producerId()))) {
+            groups.result().addEffect(new GroupEffect.SendMessage(acknowledgement));
+        } else {
+            // The shard was loaded only after all records of earlier leaders were committed.
+            immediateEffects.add(
+                    new GroupEffect.SendMessage(
+                            mayHaveLostRecords()
+                                    ? acknowledgement.asProvisional()
+                                    : acknowledgement));
+        }
+    }
+
+    /// Returns whether a member of the ELR may still take over with a longer log (ADR 0046).
+    private boolean mayHaveLostRecords() {
+        return !hasCommittedAnEnd
+                && groups.image()
+                        .topics()
+                        .partition(partition)
+                        .filter(state -> state.isr().size() == 1 && !state.elr().isEmpty())
+                        .isPresent();
+    }
+
+    /// Removes and returns the acknowledgements that need not wait for the log.
+    List<GroupEffect> takeImmediateEffects() {
+        var taken = List.copyOf(immediateEffects);
+        immediateEffects.clear();
+        return taken;
     }
 }

@@ -14,6 +14,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.ToLongFunction;
 
 /// The participants of one transactional id, with their registrations and the outcomes that they
 /// have acknowledged. Registrations are durable. Acknowledgements are not, so a new coordinator
@@ -27,6 +28,9 @@ final class ParticipantSet {
     private static final class Participant {
         ParticipantRegistration registration = ParticipantRegistration.NONE;
         long acknowledgedSequence;
+
+        /// Like `acknowledgedSequence`, but includes provisional acknowledgements.
+        long visibleSequence;
     }
 
     private final String transactionalId;
@@ -104,6 +108,10 @@ final class ParticipantSet {
                 || message.registration().leaderEpoch() < participant.registration.leaderEpoch()) {
             return;
         }
+        participant.visibleSequence = Math.max(participant.visibleSequence, message.sequence());
+        if (message.isProvisional()) {
+            return;
+        }
         participant.acknowledgedSequence =
                 Math.max(participant.acknowledgedSequence, message.sequence());
         boolean hasRegisteredSince = participant.registration.compareTo(message.registration()) > 0;
@@ -158,11 +166,23 @@ final class ParticipantSet {
 
     /// Returns whether a participant that has a leader has yet to acknowledge an outcome.
     boolean awaitsLeaders(TransactionState state) {
+        return isAnyLeaderBehind(state, participant -> participant.acknowledgedSequence);
+    }
+
+    /// Returns whether every participant that has a leader has acknowledged all outcomes, at least
+    /// provisionally.
+    boolean areOutcomesVisible(TransactionState state) {
+        return !isAnyLeaderBehind(state, participant -> participant.visibleSequence);
+    }
+
+    private boolean isAnyLeaderBehind(
+            TransactionState state, ToLongFunction<Participant> sequence) {
         return !state.outcomes().isEmpty()
                 && participants.entrySet().stream()
                         .anyMatch(
                                 each ->
-                                        each.getValue().acknowledgedSequence < state.decisionCount()
+                                        sequence.applyAsLong(each.getValue())
+                                                        < state.decisionCount()
                                                 && hasLeader(each.getKey(), each.getValue()));
     }
 

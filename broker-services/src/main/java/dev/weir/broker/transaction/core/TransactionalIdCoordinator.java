@@ -322,7 +322,7 @@ final class TransactionalIdCoordinator {
     private void resumeWaiting() {
         while (!waitingInits.isEmpty()) {
             var first = waitingInits.getFirst();
-            boolean isReady = !participants.awaitsLeaders(state());
+            boolean isReady = participants.areOutcomesVisible(state());
             if (!isReady && first.deadlineMs() > nowMs()) {
                 break;
             }

@@ -40,10 +40,12 @@ public final class TransactionMessageCodec {
                             _,
                             long sequence,
                             var registration,
-                            boolean isReleased) ->
+                            boolean isReleased,
+                            boolean isProvisional) ->
                     envelope.setAcknowledgement(
                             TransactionAcknowledgement.newBuilder()
-                                    .setSequence(sequence)
+                                    .setSequence(isProvisional ? 0 : sequence)
+                                    .setProvisionalSequence(isProvisional ? sequence : 0)
                                     .setRegistration(TransactionProtos.encode(registration))
                                     .setReleased(isReleased));
         }
@@ -104,13 +106,15 @@ public final class TransactionMessageCodec {
             }
             case ACKNOWLEDGEMENT -> {
                 var body = envelope.getAcknowledgement();
+                boolean isProvisional = body.getProvisionalSequence() > 0;
                 yield Optional.of(
                         new TransactionMessage.Acknowledgement(
                                 participant,
                                 producerId,
-                                body.getSequence(),
+                                isProvisional ? body.getProvisionalSequence() : body.getSequence(),
                                 TransactionProtos.decode(body.getRegistration()),
-                                body.getReleased()));
+                                body.getReleased(),
+                                isProvisional));
             }
             case BODY_NOT_SET -> Optional.empty();
         };

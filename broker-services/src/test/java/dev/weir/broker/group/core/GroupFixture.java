@@ -419,6 +419,7 @@ public final class GroupFixture {
     }
 
     private void drain() {
+        effects.addAll(shard.takeImmediateEffects());
         if (inFlight != null) {
             return;
         }

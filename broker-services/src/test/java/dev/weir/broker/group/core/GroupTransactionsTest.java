@@ -18,6 +18,9 @@ import dev.weir.broker.group.classic.core.OpaqueBytes;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
@@ -37,6 +40,7 @@ import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 
@@ -89,6 +93,51 @@ class GroupTransactionsTest {
         assertThat(producer.sent(TransactionMessage.Acknowledgement.class)).isEmpty();
         groups.commitLog();
         assertThat(producer.sent(TransactionMessage.Acknowledgement.class)).isNotEmpty();
+    }
+
+    @Test
+    void acknowledgementDoesNotWaitForTheRecordsOfOtherProducers() {
+        producer.send(NO_MEMBER, T0, 5);
+        producer.commit();
+        other.send(NO_MEMBER, T1, 5);
+        groups.isLogSlow = true;
+        other.abort();
+
+        producer.commit();
+
+        assertThat(producer.sent(TransactionMessage.Acknowledgement.class))
+                .extracting(TransactionMessage.Acknowledgement::sequence)
+                .containsExactly(1L, 2L);
+        assertThat(other.sent(TransactionMessage.Acknowledgement.class)).isEmpty();
+    }
+
+    @Test
+    void onlyANewCoordinatorThatIsAloneWithAnElrAcknowledgesProvisionally() {
+        producer.send(NO_MEMBER, T0, 5);
+        producer.commit();
+        var topicId = GroupFixture.SHARD.topicId();
+        var alone =
+                PartitionState.builder(List.of(1, 2), List.of(new UUID(0, 1), new UUID(0, 2)))
+                        .isr(List.of(1))
+                        .elr(List.of(2))
+                        .build();
+        groups.image =
+                groups.image.with(
+                        List.of(
+                                new TopicCreated(topicId, "__consumer_offsets"),
+                                new PartitionCreated(topicId, 0, alone)));
+        groups.shard.onMetadataChanged(groups.image, groups.time());
+
+        producer.commit();
+        assertThat(producer.sent(TransactionMessage.Acknowledgement.class))
+                .hasSize(2)
+                .noneMatch(TransactionMessage.Acknowledgement::isProvisional);
+        groups.failOver();
+        producer.commit();
+
+        assertThat(producer.sent(TransactionMessage.Acknowledgement.class))
+                .last()
+                .matches(TransactionMessage.Acknowledgement::isProvisional);
     }
 
     /// A coordinator that has been replaced cannot commit, and must not return its old offsets.

@@ -63,6 +63,7 @@ final class TransactionProtocolFixture {
         final Map<Long, ProducerIdentity> open = new HashMap<>();
         TransactionParticipant<Write> participant;
         boolean isReachable = true;
+        boolean mayHaveLostRecords;
         private int leaderEpoch;
 
         private Leader(int index) {
@@ -110,7 +111,7 @@ final class TransactionProtocolFixture {
         @Override
         public void sendWhenCommitted(
                 TransactionMessage.Acknowledgement acknowledgement, List<OutcomeRun> runs) {
-            network.add(acknowledgement);
+            network.add(mayHaveLostRecords ? acknowledgement.asProvisional() : acknowledgement);
         }
     }
 

@@ -545,4 +545,23 @@ class TransactionProtocolTest {
 
         assertThat(first.entries).containsExactly("a", "abort");
     }
+
+    @Test
+    void provisionalAcknowledgementCompletesAnInitializationButKeepsTheOutcomes() {
+        var identity = cluster.init();
+        first.produce(identity, "a");
+        first.open.clear();
+        first.mayHaveLostRecords = true;
+        first.elect();
+        cluster.end(cluster.end(identity, true), true);
+
+        cluster.init();
+
+        assertThat(cluster.snapshot().unacknowledged()).containsExactly(first.partition);
+        first.mayHaveLostRecords = false;
+        electLeaderThatLacksTheMarker(identity);
+        cluster.advance(200);
+        assertThat(first.entries).containsExactly("a", "commit");
+        assertThat(cluster.snapshot().state().outcomes()).isEmpty();
+    }
 }

@@ -133,7 +133,7 @@ class TransactionCodecsTest {
                                         new TransactionMessage.Grant("id", 9, OptionalLong.of(0))),
                                 new TransactionMessage.Outcomes(PARTITION, PRODUCER_ID, RUNS),
                                 new TransactionMessage.Acknowledgement(
-                                        PARTITION, PRODUCER_ID, 10, REGISTRATION, true)));
+                                        PARTITION, PRODUCER_ID, 10, REGISTRATION, true, false)));
         for (var reason : TransactionRejection.values()) {
             messages.add(
                     new TransactionMessage.QueryResponse(
@@ -162,5 +162,19 @@ class TransactionCodecsTest {
 
     private static ProducerIdentity identity(int epoch) {
         return new ProducerIdentity(PRODUCER_ID, (short) epoch);
+    }
+
+    @Test
+    void provisionalAcknowledgementConfirmsNothingToAnEarlierVersion() {
+        var message =
+                new TransactionMessage.Acknowledgement(
+                                PARTITION, PRODUCER_ID, 10, REGISTRATION, true, false)
+                        .asProvisional();
+
+        var encoded = TransactionMessageCodec.encode(message);
+
+        assertThat(encoded.getAcknowledgement().getSequence()).isZero();
+        assertThat(encoded.getAcknowledgement().getReleased()).isFalse();
+        assertThat(TransactionMessageCodec.decode(encoded)).contains(message);
     }
 }

@@ -36,6 +36,7 @@ class TransactionLinksTest {
                     1,
                     1,
                     ParticipantRegistration.NONE,
+                    false,
                     false);
 
     private final List<FakeCall> calls = new ArrayList<>();

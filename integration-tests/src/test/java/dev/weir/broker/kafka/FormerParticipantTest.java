@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import static dev.weir.broker.kafka.RawTransactionalProducer.TIMEOUT_MS;
+import static dev.weir.testkit.Await.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.coordinator.CoordinatorTopic;
+import dev.weir.broker.group.GroupCoordinator;
+import dev.weir.client.WeirClient;
+
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+
+/// Tests that an application can restart while a participant of its earlier transactions cannot
+/// commit. Only that participant has replicas on nodes 4 and 5.
+@Tag("long")
+@Timeout(120)
+class FormerParticipantTest {
+
+    private TestCluster cluster;
+    private WeirClient client;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        cluster = TestCluster.ofThree(directory);
+        client = WeirClient.connect(bootstrap());
+        cluster.createTopic("main", 1);
+        cluster.createTopic("rare", 1);
+    }
+
+    @AfterEach
+    void stop() {
+        client.close();
+        cluster.close();
+    }
+
+    @Test
+    void restartsWhileAGroupCannotCommit() {
+        try (var producer = producer("app");
+                var other = producer("other")) {
+            beginWithOffset(other);
+            var topic = GroupCoordinator.OFFSETS_TOPIC;
+            moveToNewNodes(
+                    topic.name(),
+                    CoordinatorTopic.partitionOf("group", topic.partitionCount()),
+                    List.of(1, 4, 5));
+            beginWithOffset(producer);
+            producer.commitTransaction();
+            commit(producer, "main", "a");
+            awaitAcknowledgements();
+
+            cluster.stop(4, 5);
+            other.abortTransaction();
+
+            checkRestartAfterACommit(producer);
+        }
+    }
+
+    @Test
+    void restartsWhileARestartedLeaderIsAloneWithAnElr() {
+        try (var producer = producer("app")) {
+            moveToNewNodes("rare", 0, List.of(4, 5));
+            commit(producer, "rare", "once");
+            commit(producer, "main", "a");
+            awaitAcknowledgements();
+
+            cluster.stop(5);
+            cluster.stop(4);
+            cluster.start(4);
+            await().until(
+                            () ->
+                                    client.admin()
+                                            .describeTopic("rare")
+                                            .partitions()
+                                            .getFirst()
+                                            .leader()
+                                            .isPresent());
+
+            checkRestartAfterACommit(producer);
+        }
+    }
+
+    private void checkRestartAfterACommit(KafkaProducer<String, String> producer) {
+        commit(producer, "main", "b");
+        try (var next = producer("app")) {
+            commit(next, "main", "c");
+        }
+        assertThat(KafkaClientTestUtils.readCommitted(bootstrap(), "main"))
+                .containsExactly("a", "b", "c");
+    }
+
+    private void awaitAcknowledgements() {
+        await().until(
+                        () ->
+                                client
+                                        .admin()
+                                        .describeTransaction("app")
+                                        .getParticipantsList()
+                                        .stream()
+                                        .noneMatch(each -> each.getUnacknowledged()));
+    }
+
+    private void moveToNewNodes(String topic, int partition, List<Integer> replicas) {
+        cluster.startObserver(4);
+        cluster.startObserver(5);
+        var reassignments = client.admin().reassignments();
+        var _ =
+                reassignments.reassign(
+                        Map.of(new dev.weir.client.TopicPartition(topic, partition), replicas),
+                        false);
+        await().until(() -> reassignments.list().getReassignmentsList().isEmpty());
+        cluster.awaitMetadataSync();
+    }
+
+    @SuppressWarnings("removal") // The only way to commit offsets without a consumer.
+    private static void beginWithOffset(KafkaProducer<String, String> producer) {
+        producer.beginTransaction();
+        producer.sendOffsetsToTransaction(
+                Map.of(new TopicPartition("main", 0), new OffsetAndMetadata(0)),
+                new ConsumerGroupMetadata("group"));
+    }
+
+    private static void commit(KafkaProducer<String, String> producer, String topic, String value) {
+        producer.beginTransaction();
+        var _ = producer.send(new ProducerRecord<>(topic, value));
+        producer.commitTransaction();
+    }
+
+    private KafkaProducer<String, String> producer(String id) {
+        return KafkaClientTestUtils.transactionalProducer(bootstrap(), id, TIMEOUT_MS);
+    }
+
+    private String bootstrap() {
+        return "127.0.0.1:" + cluster.node(1).port();
+    }
+}
