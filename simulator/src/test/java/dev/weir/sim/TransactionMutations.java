@@ -31,7 +31,7 @@ final class TransactionMutations {
                                     "ProducerParticipation",
                                     "next.epoch() < minEpoch",
                                     "false")
-                            .withLikelySeed(21),
+                            .withLikelySeed(7),
                     // Redpanda 6018.
                     new Mutation(
                                     "a transactional batch is acknowledged before it is replicated",
@@ -47,7 +47,7 @@ final class TransactionMutations {
                                     "ShardContext",
                                     "needsProof && records.isEmpty()",
                                     "false")
-                            .withLikelySeed(10),
+                            .withLikelySeed(61),
                     // KAFKA-18575.
                     inReplica(
                                     "a batch of the next transaction is appended before the marker",
@@ -63,7 +63,7 @@ final class TransactionMutations {
                                     "TransactionDecisions",
                                     "new ProducerIdentity(context.newProducerId(owner), (short) 1)",
                                     "identity")
-                            .withLikelySeed(2),
+                            .withLikelySeed(1),
                     // KAFKA-20357.
                     inTransaction(
                                     "the record of a decision omits the requested end",
@@ -122,7 +122,7 @@ final class TransactionMutations {
                                     "producer/ProducerStates",
                                     "endOffset <= transactions.lastChangeOffset()",
                                     "false")
-                            .withLikelySeed(24),
+                            .withLikelySeed(172),
                     // KAFKA-5196.
                     inLog(
                                     "an aborted record replaces the committed one",
@@ -170,7 +170,7 @@ final class TransactionMutations {
                                         }
                                     };
                                     """)
-                            .withLikelySeed(2),
+                            .withLikelySeed(3),
                     // KAFKA-14505.
                     inGroup(
                                     "a group with a pending offset expires",
@@ -227,7 +227,7 @@ final class TransactionMutations {
                                     "ReplicaStateSnapshot",
                                     "&& areTransactionsRecovered",
                                     "&& true")
-                            .withLikelySeed(128),
+                            .withLikelySeed(79),
                     inCoordinator(
                                     "participants receive outcomes that are not committed yet",
                                     "X1 X2 X4",
@@ -257,14 +257,14 @@ final class TransactionMutations {
                                     "LogCleanupPlanner",
                                     "producers.stableOffset(limitOffset)",
                                     "limitOffset")
-                            .withLikelySeed(5),
+                            .withLikelySeed(2),
                     inTransaction(
                                     "a delayed EndTxn of a legacy client ends its next transaction",
                                     "X1 X2 X4",
                                     "LegacyProtocol",
                                     "!delayedRequests.admit(end.connection())",
                                     "false")
-                            .withLikelySeed(54),
+                            .withLikelySeed(239),
                     inTransaction(
                                     "a legacy transaction begins before the last outcome is"
                                             + " acknowledged",
@@ -293,7 +293,7 @@ final class TransactionMutations {
                                     "ProducerParticipation",
                                     "!(isCurrentId && run.isCommitted()",
                                     "!(true && run.isCommitted()")
-                            .withLikelySeed(10),
+                            .withLikelySeed(5),
                     inTransaction(
                                     "an instance that was fenced can initialize again",
                                     "X5 H",
