@@ -343,7 +343,8 @@ final class SimGroupConsumer extends SimGroupClient {
     private static MembershipEndReason toMembershipEnd(@Nullable GroupError reason) {
         return switch (reason) {
             case null -> new MembershipEndReason.Disconnected(0);
-            case REBALANCE_TIMED_OUT, MEMBER_MOVED -> new MembershipEndReason.Disconnected(0);
+            case REBALANCE_TIMED_OUT, MEMBER_MOVED, DISK_RESERVE_LOW, TRANSACTIONS_RECOVERING ->
+                    new MembershipEndReason.Disconnected(0);
             case UNKNOWN_MEMBER, FENCED_EPOCH -> new MembershipEndReason.Removed(CAUSE);
             case INSTANCE_ID_IN_USE -> new MembershipEndReason.InstanceIdInUse(CAUSE);
             case GROUP_FULL,

@@ -176,6 +176,7 @@ final class SimGrpcStubMember extends SimGroupClient {
                 readPositions.stopReading(readPositions.partitions());
                 resetMembership();
             }
+            case DISK_RESERVE_LOW, TRANSACTIONS_RECOVERING -> {}
             case INSTANCE_ID_IN_USE,
                     GROUP_FULL,
                     COORDINATOR_FULL,

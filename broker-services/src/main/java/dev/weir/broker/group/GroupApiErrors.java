@@ -125,6 +125,12 @@ public final class GroupApiErrors {
                                     + name
                                     + " has a full disk and limits the writes of this client;"
                                     + " retry, or free space on that disk");
+            case TRANSACTIONS_RECOVERING ->
+                    ApiError.of(
+                            ErrorReason.NOT_COORDINATOR,
+                            "the new coordinator of "
+                                    + name
+                                    + " is waiting for the state of a transaction; retry");
             case GROUP_NOT_EMPTY ->
                     ApiError.of(
                             ErrorReason.GROUP_NOT_EMPTY,

@@ -250,8 +250,8 @@ public final class ConfigKeys {
                     false,
                     Set.of(ConfigKey.Level.TOPIC, ConfigKey.Level.BROKER, ConfigKey.Level.CLUSTER),
                     "The maximum size of a record batch as it is sent, including its header. A"
-                        + " value above 32 MiB is treated as 32 MiB. In a node's configuration"
-                        + " file, the key is `message.max.bytes`.");
+                            + " value above 32 MiB is treated as 32 MiB. In a node's configuration"
+                            + " file, the key is `message.max.bytes`.");
 
     /// Bounds how long the committed offsets of an empty group are kept.
     public static final ConfigKey OFFSETS_RETENTION_MS =

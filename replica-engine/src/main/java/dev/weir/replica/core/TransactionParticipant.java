@@ -189,6 +189,12 @@ public final class TransactionParticipant<W> {
         return active.values().stream().anyMatch(ProducerParticipation::isRecovering);
     }
 
+    /// Like [#isRecovering()], for the transaction of one producer.
+    public boolean isRecovering(long producerId) {
+        var producer = active.get(producerId);
+        return producer != null && producer.isRecovering();
+    }
+
     /// Describes a producer's open transaction, if it has one.
     Optional<BlockingTransaction> describe(long producerId, long timeMs) {
         return Optional.ofNullable(active.get(producerId)).flatMap(each -> each.describe(timeMs));

@@ -5,6 +5,7 @@ import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.replica.core.TransactionMessage;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -28,6 +29,9 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
     private static final GroupStateRecord NO_OP =
             new GroupStateRecord.OffsetRemoved("", new TopicIdPartition(new UUID(0, 0), 0));
 
+    /// The most messages to transaction coordinators that wait for one append.
+    static final int MAX_MESSAGES = 1_024;
+
     /// The records before the last [#keepOrder], which later records no longer replace.
     private final List<GroupStateRecord> fixedRecords = new ArrayList<>();
 
@@ -43,6 +47,7 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
     private final List<LongConsumer> afterCommitTasks = new ArrayList<>();
     private boolean confirmsLeadership;
     private boolean requiresConfirmation;
+    private int messageCount;
     private long writtenBytes;
     private long tombstoneBytes;
 
@@ -124,6 +129,15 @@ final class CoordinatorResult implements CoordinatorShard.Result<GroupEffect, Gr
         fixedRecords.replaceAll(withOwner);
         records.replaceAll((_, record) -> withOwner.apply(record));
         assignmentRecords.replaceAll((_, record) -> withOwner.apply(record));
+    }
+
+    /// Adds a message to a transaction coordinator, or drops it beyond [#MAX_MESSAGES]. Messages
+    /// are repeated until they arrive, so they would accumulate while the log cannot commit.
+    void send(TransactionMessage.ToCoordinator message) {
+        if (messageCount < MAX_MESSAGES) {
+            messageCount++;
+            addEffect(new GroupEffect.SendMessage(message));
+        }
     }
 
     void addEffect(GroupEffect effect) {

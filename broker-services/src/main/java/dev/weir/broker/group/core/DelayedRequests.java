@@ -34,12 +34,12 @@ final class DelayedRequests {
         requests.add(new Delayed(input, nowMs + MAX_DELAY_MS));
     }
 
-    /// Removes the requests of a group that need not wait any longer.
-    List<Input> takeReady(String group, Predicate<GroupEvent> isBlocked) {
+    /// Removes the requests that need not wait any longer.
+    List<Input> takeReady(Predicate<Input> isReady) {
         var taken = new ArrayList<Input>();
         for (var iterator = requests.iterator(); iterator.hasNext(); ) {
             var input = iterator.next().input;
-            if (input.group().equals(group) && !isBlocked.test(input.event())) {
+            if (isReady.test(input)) {
                 taken.add(input);
                 iterator.remove();
             }

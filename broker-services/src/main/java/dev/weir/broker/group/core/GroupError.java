@@ -29,6 +29,9 @@ public enum GroupError {
     NOT_OWNER,
     /// Another transaction has a pending offset for a partition that the request would change.
     OFFSETS_PENDING,
+    /// A new coordinator does not know yet whether the group's pending offsets were committed. The
+    /// caller may retry.
+    TRANSACTIONS_RECOVERING,
     /// The group does not exist.
     UNKNOWN_GROUP
 }

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -119,10 +120,11 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
     void handle(Input input, CoordinatorTimestamp now) {
         time = now;
         switch (input.event()) {
-            case GroupEvent.MessageReceived(var message) ->
-                    participant.onMessage(message, now.nowMs());
+            case GroupEvent.MessageReceived(var message) -> onMessage(message);
             case GroupEvent.TransactionalCommit commit ->
                     admit(new Write(input.group(), commit, input.owner(), true));
+            case GroupEvent.OffsetFetch _ when isRecovering(input.group()) ->
+                    delayed.add(input, now.nowMs());
             default -> {
                 if (!delayIfBlocked(input)) {
                     groups.apply(input, now);
@@ -130,6 +132,29 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
             }
         }
         resumeExpired();
+    }
+
+    private void onMessage(TransactionMessage.ToParticipant message) {
+        participant.onMessage(message, time.nowMs());
+        if (!delayed.isEmpty()) {
+            delayed.takeReady(input -> isPlainFetch(input) && !isRecovering(input.group()))
+                    .forEach(this::resume);
+        }
+    }
+
+    private static boolean isPlainFetch(Input input) {
+        return input.event() instanceof GroupEvent.OffsetFetch;
+    }
+
+    /// Returns whether a group has pending offsets from the log whose transaction may have been
+    /// committed long ago. Its application may have restarted while the shard had no leader, and
+    /// would process its input again if it read the previous offsets.
+    private boolean isRecovering(String name) {
+        var group = groups.find(name);
+        return group != null
+                && group.hasPendingOffsets()
+                && group.transactionalOffsets(groups.image()).all().stream()
+                        .anyMatch(pending -> participant.isRecovering(pending.producerId()));
     }
 
     private void admit(Write write) {
@@ -167,6 +192,12 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
     private void resume(Input input) {
         if (input.event() instanceof GroupEvent.TransactionalCommit commit) {
             resumed.add(new Write(input.group(), commit, input.owner(), false));
+        } else if (input.event() instanceof GroupEvent.OffsetFetch(long callId)
+                && isRecovering(input.group())) {
+            groups.result()
+                    .addEffect(
+                            new GroupEffect.StatusResponse(
+                                    callId, Optional.of(GroupError.TRANSACTIONS_RECOVERING)));
         } else {
             groups.apply(input, time);
         }
@@ -257,7 +288,11 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         for (var name : names) {
             var offsets =
                     Objects.requireNonNull(groups.find(name)).transactionalOffsets(groups.image());
-            delayed.takeReady(name, event -> !offsets.blocking(event).isEmpty())
+            delayed.takeReady(
+                            input ->
+                                    input.group().equals(name)
+                                            && !isPlainFetch(input)
+                                            && offsets.blocking(input.event()).isEmpty())
                     .forEach(this::resume);
         }
     }
@@ -269,14 +304,14 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
 
     @Override
     public void send(TransactionMessage.Query query) {
-        groups.result().addEffect(new GroupEffect.SendMessage(query));
+        groups.result().send(query);
     }
 
     @Override
     public void sendWhenCommitted(
             TransactionMessage.Acknowledgement acknowledgement, List<OutcomeRun> runs) {
         if (runs.stream().anyMatch(run -> uncommittedEnds.containsKey(run.producerId()))) {
-            groups.result().addEffect(new GroupEffect.SendMessage(acknowledgement));
+            groups.result().send(acknowledgement);
         } else {
             // The shard was loaded only after all records of earlier leaders were committed.
             immediateEffects.add(

@@ -184,6 +184,38 @@ class GroupTransactionsTest {
     }
 
     @Test
+    void newCoordinatorReturnsOffsetsOnlyOnceItKnowsTheStateOfAllTheirTransactions() {
+        producer.send(NO_MEMBER, T0, 5);
+        other.send(NO_MEMBER, T1, 5);
+        groups.failOver();
+
+        long expired = call(GroupEvent.OffsetFetch::new);
+        groups.advanceTime(MAX_DELAY_MS);
+        assertThat(result(expired)).isEqualTo(GroupError.TRANSACTIONS_RECOVERING);
+
+        long waiting = call(GroupEvent.OffsetFetch::new);
+        producer.commit();
+        assertThat(result(waiting)).isNull();
+        other.grant();
+        assertThat(fetched(waiting).offsets()).containsOnlyKeys(T0);
+    }
+
+    @Test
+    void repeatedMessagesDoNotAccumulateWhileTheLogCannotCommit() {
+        producer.send(NO_MEMBER, T0, 5);
+        groups.isLogSlow = true;
+        var outcome = producer.decide(true);
+
+        for (int i = 0; i < 3 * CoordinatorResult.MAX_MESSAGES; i++) {
+            producer.deliver(outcome);
+        }
+        groups.commitLog();
+
+        assertThat(producer.sent(TransactionMessage.Acknowledgement.class))
+                .hasSizeBetween(1, CoordinatorResult.MAX_MESSAGES + 1);
+    }
+
+    @Test
     void oneOutcomeEndsTheTransactionInAllGroupsOfTheShard() {
         producer.send("a", 0, NO_MEMBER, Map.of(T0, 1L));
         producer.send("b", 0, NO_MEMBER, Map.of(T0, 2L));
