@@ -28,14 +28,72 @@ enum AllowedDifference {
                             && d.kafka().path("resource_type").asInt()
                                     == ConfigRequestGenerator.BROKER_LOGGER),
 
+    MIXED_GROUP(
+            d ->
+                    d.has(MembershipRequestGenerator.MIXED, JsonNode::asBoolean)
+                            && d.weirFails(
+                                    d.is(ApiKeys.JOIN_GROUP)
+                                            ? Errors.INCONSISTENT_GROUP_PROTOCOL
+                                            : Errors.GROUP_ID_NOT_FOUND)),
+
+    // Clusters.
+    AUTOMATIC_CREATION(
+            d ->
+                    d.has(ReplicaRequestGenerator.CREATES_TOPIC, JsonNode::asBoolean)
+                            && d.isError(Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.NONE)),
+    FOLLOWER_WITHOUT_RACK(
+            d ->
+                    d.is(ApiKeys.FETCH)
+                            && d.has(ReplicaRequestGenerator.AT_FOLLOWER, JsonNode::asBoolean)
+                            && d.has("rack_id", rack -> rack.asText().isEmpty())
+                            && (d.isError(Errors.NONE, Errors.NOT_LEADER_OR_FOLLOWER)
+                                    || (d.path().equals("node_endpoints")
+                                            && d.kafka().isMissingNode()))),
+    FETCH_LEADER_HINT(
+            d ->
+                    d.is(ApiKeys.FETCH)
+                            && d.has(ReplicaRequestGenerator.AT_NON_REPLICA, JsonNode::asBoolean)
+                            && d.path()
+                                    .matches("node_endpoints|responses.partitions.current_leader")
+                            && d.weir().isMissingNode()),
+    REFUSED_LOG_START(
+            d ->
+                    d.is(ApiKeys.PRODUCE)
+                            && d.path().endsWith("log_start_offset")
+                            && d.kafka().asLong() == -1
+                            && d.weirParent().path("error_code").asInt() != 0),
+
     // Transactions.
+    TRANSACTION_TIMEOUT(AllowedDifference::isAfterTimeout),
+    MARKER_DETAILS(
+            d ->
+                    d.is(ApiKeys.DESCRIBE_PRODUCERS)
+                            && d.kafkaParent().path("coordinator_epoch").isTextual()
+                            && ((d.path().endsWith("coordinator_epoch") && d.weir().asInt() == -1)
+                                    || (d.path().endsWith("last_timestamp")
+                                            && d.kafka().isTextual()))),
+    ENDED_START_TIME(
+            d ->
+                    d.path().endsWith("transaction_start_time_ms")
+                            && d.weir().asLong() == -1
+                            && d.weirParent()
+                                    .path("transaction_state")
+                                    .asText()
+                                    .startsWith("Complete")),
+    LATER_ABORTS(
+            d ->
+                    d.path().endsWith("aborted_transactions")
+                            && d.weir().isMissingNode()
+                            && d.kafka().path("first_offset").asLong(-1)
+                                    >= d.kafkaParent().path("last_stable_offset").asLong()),
+
     EMPTY_COMMIT(
             d ->
                     d.is(ApiKeys.END_TXN)
                             && d.kafkaParent().path("error_code").asInt()
                                     == Errors.INVALID_TXN_STATE.code()
                             && d.weirParent().path("error_code").asInt() == 0),
-    /// A marker has 78 bytes, and the generated transactions have no records.
+    /// A marker has 78 bytes, and the transactions in this topic have no records.
     UNUSED_PARTITION_MARKER(
             d ->
                     d.is(ApiKeys.DESCRIBE_LOG_DIRS)
@@ -126,6 +184,7 @@ enum AllowedDifference {
                                             "responses.partitions.(high_watermark|last_stable_offset|records)")
                             && d.weirParent().path("high_watermark").asLong()
                                     < d.kafkaParent().path("high_watermark").asLong()),
+    DELETE_OPEN_TRANSACTION(AllowedDifference::stopsAtStableOffset),
     SHORT_FETCH(AllowedDifference::isShortFetch),
     FIRST_SEQUENCE(
             d ->
@@ -207,6 +266,35 @@ enum AllowedDifference {
 
     String id() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    private static boolean isAfterTimeout(ResponseDifference d) {
+        if (!d.has(
+                TransactionalProducer.CONDITION,
+                condition -> condition.asText().equals(TransactionalProducer.TIMED_OUT))) {
+            return false;
+        }
+        if (d.is(ApiKeys.ADD_PARTITIONS_TO_TXN)) {
+            return d.request().version() >= 3
+                    && d.isError(Errors.PRODUCER_FENCED, Errors.UNKNOWN_PRODUCER_ID);
+        }
+        if (d.has("committed", JsonNode::asBoolean)) {
+            return d.isError(Errors.INVALID_TXN_STATE, Errors.PRODUCER_FENCED);
+        }
+        return d.is(ApiKeys.END_TXN)
+                && (d.isError(Errors.PRODUCER_FENCED, Errors.NONE)
+                        || d.isError(Errors.INVALID_PRODUCER_EPOCH, Errors.NONE));
+    }
+
+    private static boolean stopsAtStableOffset(ResponseDifference d) {
+        var stable = d.request().body().path(TransactionalRecordGenerator.STABLE_OFFSET);
+        if (stable.isMissingNode()
+                || d.kafkaParent().path("low_watermark").asLong() <= stable.asLong()) {
+            return false;
+        }
+        return d.has("offset", -1)
+                ? d.path().endsWith("low_watermark") && d.weir().equals(stable)
+                : d.isError(Errors.NONE, Errors.OFFSET_OUT_OF_RANGE);
     }
 
     private static boolean isOtherDefault(ResponseDifference d) {

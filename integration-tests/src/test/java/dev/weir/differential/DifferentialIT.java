@@ -13,6 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.api.parallel.Isolated;
 
 import java.io.UncheckedIOException;
@@ -34,6 +36,7 @@ import java.util.stream.IntStream;
 /// describes the system properties.
 @Tag("upgrade")
 @Isolated("keeps two cores busy")
+@Execution(ExecutionMode.SAME_THREAD)
 class DifferentialIT {
 
     private static final String PROPERTY = "differential.";
@@ -42,17 +45,16 @@ class DifferentialIT {
     /// A smaller run is not expected to reach every version of every API.
     private static final int FULL_RUN_SEQUENCES = 1_000;
 
+    private static final int CLUSTER_SEQUENCES = 120;
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
     @Test
     @Timeout(value = 60, unit = TimeUnit.MINUTES)
     void responsesMatchKafkaExceptForDocumentedDifferences() throws Exception {
-        var seed = Long.getLong(PROPERTY + "seed");
-        long first = seed != null ? seed : Long.getLong(PROPERTY + "first", 1);
-        int count =
-                seed != null ? 1 : Integer.getInteger(PROPERTY + "sequences", FULL_RUN_SEQUENCES);
-        try (var brokers = new KafkaAndWeirProcesses(directory)) {
+        int count = sequenceCount(FULL_RUN_SEQUENCES);
+        try (var brokers = new KafkaAndWeirProcesses(directory, 1)) {
             var runningKafka = System.getProperty(PROPERTY + "kafka");
             var runningWeir = System.getProperty(PROPERTY + "weir");
             var kafka =
@@ -65,30 +67,70 @@ class DifferentialIT {
                             : KafkaAndWeirProcesses.address(runningWeir);
             awaitReady(kafka, 0, 1);
             awaitReady(weir, 0, 1);
-            var run =
-                    new DifferentialRunContext(
-                            kafka,
-                            weir,
-                            commonVersions(kafka, weir),
-                            System.currentTimeMillis(),
-                            seed != null,
-                            new DifferentialReport());
+            var run = context(kafka, weir);
 
-            runSequences(run, first, count);
+            runSequences(run, firstSeed(), count);
 
-            System.out.printf(
-                    "%s, %d s%n",
-                    run.report().summary(), (System.currentTimeMillis() - run.startMs()) / 1000);
-            System.out.println(run.report().examples());
-            assertThat(run.report().failures())
-                    .as(
-                            "undocumented differences; examples are printed above, and"
-                                    + " -Ddifferential.seed=SEED traces one")
-                    .isEmpty();
+            assertNoDifferences(run);
             if (count >= FULL_RUN_SEQUENCES) {
                 assertThat(notExercised(run)).as("API versions that no sequence used").isEmpty();
             }
         }
+    }
+
+    @Test
+    @Timeout(value = 60, unit = TimeUnit.MINUTES)
+    void clusterMatchesKafkaExceptForDocumentedDifferences() throws Exception {
+        int count = sequenceCount(CLUSTER_SEQUENCES);
+        try (var brokers = new KafkaAndWeirProcesses(directory, ClusterSequence.NODES.size())) {
+            var kafka = brokers.startKafka();
+            var weir = brokers.startWeir();
+            ClusterSequenceRunner.awaitReady(kafka);
+            ClusterSequenceRunner.awaitReady(weir);
+            var run = context(kafka, weir);
+
+            var completed = new ClusterSequenceRunner(run).run(firstSeed(), count);
+
+            System.out.println("sequences that ran to their end: " + completed);
+            assertNoDifferences(run);
+            if (count >= CLUSTER_SEQUENCES) {
+                assertThat(completed).containsKeys(ClusterSequenceRunner.Scenario.values());
+            }
+        }
+    }
+
+    private static long firstSeed() {
+        return Long.getLong(PROPERTY + "seed", Long.getLong(PROPERTY + "first", 1));
+    }
+
+    private static boolean isSingleSeed() {
+        return Long.getLong(PROPERTY + "seed") != null;
+    }
+
+    private static int sequenceCount(int defaultCount) {
+        return isSingleSeed() ? 1 : Integer.getInteger(PROPERTY + "sequences", defaultCount);
+    }
+
+    private static DifferentialRunContext context(InetSocketAddress kafka, InetSocketAddress weir) {
+        return new DifferentialRunContext(
+                kafka,
+                weir,
+                commonVersions(kafka, weir),
+                System.currentTimeMillis(),
+                isSingleSeed() || Boolean.getBoolean(PROPERTY + "trace"),
+                new DifferentialReport());
+    }
+
+    private static void assertNoDifferences(DifferentialRunContext run) {
+        System.out.printf(
+                "%s, %d s%n",
+                run.report().summary(), (System.currentTimeMillis() - run.startMs()) / 1000);
+        System.out.println(run.report().examples());
+        assertThat(run.report().failures())
+                .as(
+                        "undocumented differences; examples are printed above, and"
+                                + " -Ddifferential.seed=SEED traces one")
+                .isEmpty();
     }
 
     /// Waits until the broker assigns producer ids and has loaded its coordinators.
@@ -178,30 +220,24 @@ class DifferentialIT {
             DifferentialRunContext run, long seed, MetadataBarrier barrier) {
         try (var sequence = new RequestSequence(run, seed)) {
             var topics = new SequenceTopicTracker(sequence, barrier);
-            boolean isComplete = false;
-            try {
-                switch (Math.floorMod(seed, 10)) {
-                    case 0 -> {
-                        new ClusterRequestGenerator(sequence).run();
-                        new SecurityRequestGenerator(sequence, barrier).run();
-                    }
-                    case 1 -> {
-                        new TransactionRequestGenerator(sequence, topics).run();
-                        new TopicRequestGenerator(sequence, topics).run();
-                    }
-                    case 2 -> new ConfigRequestGenerator(sequence, topics).run();
-                    case 3 -> new GroupRequestGenerator(sequence, topics).run();
-                    case 4, 5 -> new ClassicGroupRequestGenerator(sequence, topics).run();
-                    case 6 -> new ConsumerGroupRequestGenerator(sequence, topics).run();
-                    default -> new ProduceRequestGenerator(sequence, topics).run();
-                }
-                isComplete = true;
-            } catch (RequestSequence.DivergedException _) {
-                // The difference that caused it has been reported or allowed.
-            } catch (RuntimeException | AssertionError e) {
-                sequence.fail(e.getClass().getSimpleName(), e + " at " + e.getStackTrace()[0]);
-            }
-            run.report().finished(isComplete);
+            sequence.run(
+                    () -> {
+                        switch (Math.floorMod(seed, 10)) {
+                            case 0 -> {
+                                new ClusterRequestGenerator(sequence).run();
+                                new SecurityRequestGenerator(sequence, barrier).run();
+                            }
+                            case 1 -> {
+                                new TransactionRequestGenerator(sequence, topics).run();
+                                new TopicRequestGenerator(sequence, topics).run();
+                            }
+                            case 2 -> new ConfigRequestGenerator(sequence, topics).run();
+                            case 3 -> new GroupRequestGenerator(sequence, topics).run();
+                            case 4, 5 -> new ClassicGroupRequestGenerator(sequence, topics).run();
+                            case 6 -> new ConsumerGroupRequestGenerator(sequence, topics).run();
+                            default -> new ProduceRequestGenerator(sequence, topics).run();
+                        }
+                    });
             topics.deleteAll();
         }
     }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.differential;
 
+import static dev.weir.differential.JsonTreeUtils.object;
+import static dev.weir.differential.JsonTreeUtils.tree;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -8,10 +11,12 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.POJONode;
 import com.fasterxml.jackson.databind.node.TextNode;
 
+import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.stream.Stream;
 
 /// Builds the JSON trees that represent requests and responses. Field names are those of Kafka's
 /// protocol guide, such as `error_code`.
@@ -53,6 +58,16 @@ final class JsonTreeUtils {
     /// Returns whether any error code in the tree is 0.
     static boolean hasSuccess(JsonNode node) {
         return node.findValues("error_code").stream().anyMatch(code -> code.asInt() == 0);
+    }
+
+    /// Returns the first error in the tree, or `NONE`.
+    static Errors firstError(JsonNode node) {
+        return Stream.of("error_code", "partition_error_code")
+                .flatMap(field -> node.findValues(field).stream())
+                .map(code -> Errors.forCode((short) code.asInt()))
+                .filter(error -> error != Errors.NONE)
+                .findFirst()
+                .orElse(Errors.NONE);
     }
 
     /// Returns a copy in which every [GeneratedBatch] is replaced by its description, for printing.

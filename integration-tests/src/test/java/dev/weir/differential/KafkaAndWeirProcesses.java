@@ -22,42 +22,68 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Runs one Apache Kafka node and one Weir node as processes on loopback. Both have the node id 1,
-/// do not create topics automatically, and do not apply retention during a run.
+/// Runs an Apache Kafka cluster and a Weir cluster as processes on loopback. Node ids start at 1,
+/// and retention is not applied during a run. Only clusters of several nodes create topics
+/// automatically.
 final class KafkaAndWeirProcesses implements AutoCloseable {
 
     private static final String HOST = "127.0.0.1";
     private static final long DAY_MS = Duration.ofDays(1).toMillis();
 
+    /// Shortens Kafka's periodic checks, and allows timeouts that are as short as Weir's.
+    private static final String KAFKA_CLUSTER_CONFIG =
+            """
+            auto.leader.rebalance.enable=false
+            replica.fetch.wait.max.ms=100
+            replica.fetch.backoff.ms=50
+            transaction.abort.timed.out.transaction.cleanup.interval.ms=200
+            group.min.session.timeout.ms=1000
+            group.consumer.min.session.timeout.ms=1000
+            group.consumer.max.session.timeout.ms=1800000
+            group.consumer.min.heartbeat.interval.ms=500
+            log.cleaner.dedupe.buffer.size=4194304
+            """;
+
     private final Path directory;
+    private final int nodes;
     private final List<Process> processes = new ArrayList<>();
 
-    KafkaAndWeirProcesses(Path directory) {
+    KafkaAndWeirProcesses(Path directory, int nodes) {
+        this.nodes = nodes;
         this.directory = directory;
     }
 
     /// Starts Kafka from the test class path. It may not accept connections yet.
     InetSocketAddress startKafka() throws IOException, InterruptedException {
-        int port = FreePorts.next();
         int controllerPort = FreePorts.next();
-        var properties = directory.resolve("kafka.properties");
+        var first = startKafkaNode(1, controllerPort);
+        for (int node = 2; node <= nodes; node++) {
+            startKafkaNode(node, controllerPort);
+        }
+        return first;
+    }
+
+    /// Node 1 is also the only controller.
+    private InetSocketAddress startKafkaNode(int node, int controllerPort)
+            throws IOException, InterruptedException {
+        int port = FreePorts.next();
+        var properties = directory.resolve("kafka" + node + ".properties");
         Files.writeString(
                 properties,
                 """
-                process.roles=broker,controller
-                node.id=1
+                process.roles=%7$s
+                node.id=%6$d
                 controller.quorum.voters=1@%1$s:%3$d
-                listeners=PLAINTEXT://%1$s:%2$d,CONTROLLER://%1$s:%3$d
+                listeners=PLAINTEXT://%1$s:%2$d%8$s
                 controller.listener.names=CONTROLLER
                 log.dirs=%4$s
-                auto.create.topics.enable=false
                 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
                 super.users=User:ANONYMOUS
-                offsets.topic.replication.factor=1
+                offsets.topic.replication.factor=%9$d
                 offsets.topic.num.partitions=4
-                transaction.state.log.replication.factor=1
+                transaction.state.log.replication.factor=%9$d
                 transaction.state.log.min.isr=1
-                transaction.state.log.num.partitions=1
+                transaction.state.log.num.partitions=%9$d
                 share.coordinator.state.topic.replication.factor=1
                 share.coordinator.state.topic.min.isr=1
                 share.coordinator.state.topic.num.partitions=1
@@ -65,13 +91,25 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
                 group.consumer.assignment.interval.ms=0
                 group.coordinator.append.linger.ms=0
                 controller.quorum.append.linger.ms=0
-                broker.session.timeout.ms=120000
-                log.retention.check.interval.ms=%5$d
                 log.initial.task.delay.ms=%5$d
                 """
-                        .formatted(HOST, port, controllerPort, directory.resolve("kafka"), DAY_MS));
+                                .formatted(
+                                        HOST,
+                                        port,
+                                        controllerPort,
+                                        directory.resolve("kafka" + node),
+                                        DAY_MS,
+                                        node,
+                                        node == 1 ? "broker,controller" : "broker",
+                                        node == 1
+                                                ? ",CONTROLLER://" + HOST + ":" + controllerPort
+                                                : "",
+                                        nodes)
+                        + (nodes == 1 ? "" : KAFKA_CLUSTER_CONFIG)
+                        + String.join("\n", sharedConfig()));
         var format =
                 java(
+                        node,
                         "kafka.tools.StorageTool",
                         "format",
                         "--cluster-id",
@@ -81,8 +119,25 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
         assertThat(format.waitFor())
                 .as("exit code of Kafka's StorageTool; see %s", directory)
                 .isZero();
-        java("kafka.Kafka", properties.toString());
+        java(node, "kafka.Kafka", properties.toString());
         return new InetSocketAddress(HOST, port);
+    }
+
+    private List<String> sharedConfig() {
+        var config =
+                new ArrayList<>(
+                        List.of(
+                                "auto.create.topics.enable=" + (nodes > 1),
+                                "broker.session.timeout.ms=120000",
+                                "log.retention.check.interval.ms=" + DAY_MS));
+        if (nodes > 1) {
+            config.addAll(
+                    List.of(
+                            "num.partitions=2",
+                            "default.replication.factor=2",
+                            "replica.lag.time.max.ms=120000"));
+        }
+        return config;
     }
 
     /// Puts `kafka-clients` first, so that the broker does not use Weir's versions of its classes.
@@ -93,7 +148,7 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
                 + System.getProperty("java.class.path");
     }
 
-    private Process java(String... arguments) throws IOException {
+    private Process java(int node, String... arguments) throws IOException {
         var command =
                 new ArrayList<>(
                         List.of(
@@ -107,32 +162,22 @@ final class KafkaAndWeirProcesses implements AutoCloseable {
         return start(
                 new ProcessBuilder(command)
                         .redirectErrorStream(true)
-                        .redirectOutput(directory.resolve("kafka.log").toFile()));
+                        .redirectOutput(directory.resolve("kafka" + node + ".log").toFile()));
     }
 
     /// Starts the binary of this build and waits until it is ready.
     InetSocketAddress startWeir() throws IOException {
         var log = directory.resolve("weir.log");
-        var dev =
-                start(
-                        new ProcessBuilder(
-                                        Path.of("../broker-node/target/weir")
-                                                .toAbsolutePath()
-                                                .toString(),
-                                        "dev",
-                                        "--nodes",
-                                        "1",
-                                        "--base-port",
-                                        "0",
-                                        "--dir",
-                                        directory.resolve("weir").toString(),
-                                        "--config",
-                                        "auto.create.topics.enable=false",
-                                        "--config",
-                                        "broker.session.timeout.ms=120000",
-                                        "--config",
-                                        "log.retention.check.interval.ms=" + DAY_MS)
-                                .redirectError(log.toFile()));
+        var command =
+                new ArrayList<>(
+                        List.of(
+                                Path.of("../broker-node/target/weir").toAbsolutePath().toString(),
+                                "dev",
+                                "--nodes=" + nodes,
+                                "--base-port=0",
+                                "--dir=" + directory.resolve("weir")));
+        sharedConfig().forEach(entry -> command.addAll(List.of("--config", entry)));
+        var dev = start(new ProcessBuilder(command).redirectError(log.toFile()));
         var ready = dev.inputReader(UTF_8).readLine();
         assertThat(ready)
                 .as("first line of weir dev; its log: %s", Files.readString(log))

@@ -194,17 +194,32 @@ final class KafkaJsonCodec {
             }
             batches.add(
                     object(
-                            "offset", batch.baseOffset(),
-                            "last_offset", batch.lastOffset(),
-                            "is_valid", batch.isValid(),
-                            "codec", batch.compressionType().name,
-                            "timestamp_type", batch.timestampType().name,
-                            "max_timestamp", batch.maxTimestamp(),
-                            "leader_epoch", batch.partitionLeaderEpoch(),
-                            "producer_id", batch.producerId(),
-                            "producer_epoch", batch.producerEpoch(),
-                            "base_sequence", batch.baseSequence(),
-                            "entries", entries));
+                            "offset",
+                            batch.baseOffset(),
+                            "last_offset",
+                            batch.lastOffset(),
+                            "is_valid",
+                            batch.isValid(),
+                            "is_transactional",
+                            batch.isTransactional(),
+                            "is_control",
+                            batch.isControlBatch(),
+                            "codec",
+                            batch.compressionType().name,
+                            "timestamp_type",
+                            batch.timestampType().name,
+                            "max_timestamp",
+                            batch.maxTimestamp(),
+                            "leader_epoch",
+                            batch.partitionLeaderEpoch(),
+                            "producer_id",
+                            batch.producerId(),
+                            "producer_epoch",
+                            batch.producerEpoch(),
+                            "base_sequence",
+                            batch.baseSequence(),
+                            "entries",
+                            entries));
         }
         return batches;
     }

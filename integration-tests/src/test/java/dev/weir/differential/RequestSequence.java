@@ -8,13 +8,16 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import org.apache.kafka.common.protocol.ApiKeys;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 
 /// Sends the requests generated from one random seed to both Kafka and Weir, and compares the
 /// responses. Not thread-safe.
@@ -52,6 +55,7 @@ final class RequestSequence implements AutoCloseable {
     private final ResponseNormalizer kafkaNormalizer;
     private final ResponseNormalizer weirNormalizer;
     private int step;
+    private OptionalLong deadlineNanos = OptionalLong.empty();
 
     /// Ends a sequence whose later responses can no longer be compared.
     static final class DivergedException extends RuntimeException {
@@ -179,10 +183,62 @@ final class RequestSequence implements AutoCloseable {
         return List.copyOf(fromKafka);
     }
 
+    /// Compares the responses that `call` obtains from each broker.
+    ///
+    /// @param request the request that reports and rules see
+    /// @return Kafka's normalized response
+    JsonNode compare(GeneratedRequest request, Function<BrokerClient, ObjectNode> call) {
+        choices.nextRequest();
+        step++;
+        var fromKafka = call.apply(kafka);
+        var fromWeir = call.apply(weir);
+        kafkaNormalizer.learn(request, fromKafka, step);
+        weirNormalizer.learn(request, fromWeir, step);
+        if (run.isTraced()) {
+            System.out.printf(
+                    "seed %d, step %d: %s%n  Kafka: %s%n  Weir:  %s%n",
+                    seed, step, request, fromKafka, fromWeir);
+        }
+        check(
+                request,
+                kafkaNormalizer.normalize(request, fromKafka),
+                weirNormalizer.normalize(request, fromWeir));
+        return fromKafka;
+    }
+
+    /// Runs requests that start a timeout and are meant to finish before it expires.
+    ///
+    /// @throws DivergedException if the machine was too slow for that
+    void within(int timeoutMs, Runnable requests) {
+        deadlineNanos = OptionalLong.of(System.nanoTime() + Duration.ofMillis(timeoutMs).toNanos());
+        requests.run();
+        deadlineNanos = OptionalLong.empty();
+    }
+
+    /// Runs the generator, and reports how the sequence ended.
+    ///
+    /// @return whether it ran to its end
+    boolean run(Runnable generator) {
+        boolean isComplete = false;
+        try {
+            generator.run();
+            isComplete = true;
+        } catch (DivergedException _) {
+            // The difference that caused it has been reported or allowed.
+        } catch (RuntimeException | AssertionError e) {
+            fail(e.getClass().getSimpleName(), e + " at " + e.getStackTrace()[0]);
+        }
+        run.report().finished(isComplete);
+        return isComplete;
+    }
+
     /// Compares two normalized responses and reports the differences.
     ///
     /// @throws DivergedException if a write may have taken effect on only one broker
     void check(GeneratedRequest request, JsonNode fromKafka, JsonNode fromWeir) {
+        if (deadlineNanos.isPresent() && System.nanoTime() - deadlineNanos.getAsLong() >= 0) {
+            throw new DivergedException();
+        }
         run.report().compared(request);
         boolean isDiverged = false;
         for (var difference : ResponseComparison.of(request, fromKafka, fromWeir)) {

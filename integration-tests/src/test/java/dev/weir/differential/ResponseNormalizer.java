@@ -141,13 +141,14 @@ final class ResponseNormalizer {
             case "error_message", "batch_index_error_message", "documentation" -> tree("<text>");
             case "cluster_id", "log_dir" -> value.asText("").isEmpty() ? value : tree("<name>");
             case "port" -> {
-                boolean isOwn = value.asInt() == broker.address().getPort();
+                boolean isOwn = broker.hasPort(value.asInt());
                 yield isOwn || api == ApiKeys.DESCRIBE_QUORUM ? positive(value) : value;
             }
             case "timestamp",
                     "max_timestamp",
                     "log_append_time_ms",
                     "last_timestamp",
+                    "transaction_start_time_ms",
                     "last_fetch_timestamp",
                     "last_caught_up_timestamp" -> {
                 boolean isNow =
