@@ -31,10 +31,7 @@ enum AllowedDifference {
     MIXED_GROUP(
             d ->
                     d.has(MembershipRequestGenerator.MIXED, JsonNode::asBoolean)
-                            && d.weirFails(
-                                    d.is(ApiKeys.JOIN_GROUP)
-                                            ? Errors.INCONSISTENT_GROUP_PROTOCOL
-                                            : Errors.GROUP_ID_NOT_FOUND)),
+                            && d.weirFails(Errors.COORDINATOR_LOAD_IN_PROGRESS)),
 
     // Clusters.
     AUTOMATIC_CREATION(

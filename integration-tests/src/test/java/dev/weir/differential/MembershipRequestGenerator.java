@@ -236,9 +236,8 @@ final class MembershipRequestGenerator {
             broker.symbols().set(EPOCH, tree(0));
             broker.symbols().set(OWNED, list());
         }
-        cluster.compare(
-                new GeneratedRequest(HEARTBEAT, 1, identify().put(MIXED, isMixed)),
-                this::heartbeat);
+        var request = new GeneratedRequest(HEARTBEAT, 1, identify().put(MIXED, isMixed));
+        cluster.compare(request, broker -> heartbeat(broker, request));
         // The default session could expire while the sequence waits for the others of its round.
         configureSession(LONG_TIMEOUT_MS, LONG_INTERVAL_MS);
     }
@@ -285,9 +284,11 @@ final class MembershipRequestGenerator {
 
     /// Sends a full heartbeat, adopts its assignment, and returns the rest of the response.
     private ObjectNode heartbeat(BrokerClient broker) {
-        var response =
-                ClusterSequence.call(
-                        broker, coordinator, new GeneratedRequest(HEARTBEAT, 1, identify()));
+        return heartbeat(broker, new GeneratedRequest(HEARTBEAT, 1, identify()));
+    }
+
+    private ObjectNode heartbeat(BrokerClient broker, GeneratedRequest request) {
+        var response = ClusterSequence.call(broker, coordinator, request);
         if (firstError(response) == Errors.NONE) {
             broker.symbols().set(EPOCH, response.path("member_epoch"));
             if (response.hasNonNull("assignment")) {

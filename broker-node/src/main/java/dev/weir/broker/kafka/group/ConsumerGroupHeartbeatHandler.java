@@ -63,7 +63,7 @@ record ConsumerGroupHeartbeatHandler(GroupService groups)
         boolean isLeaving = request.memberEpoch() < 0;
         var _ =
                 (isLeaving ? leave(request, call) : heartbeat(request, call))
-                        .exceptionally(failure -> errorResponse(code(failure)))
+                        .exceptionally(ConsumerGroupHeartbeatHandler::failureResponse)
                         .thenAccept(call::respond);
     }
 
@@ -113,13 +113,17 @@ record ConsumerGroupHeartbeatHandler(GroupService groups)
         };
     }
 
-    private static Errors code(Throwable failure) {
+    private static ConsumerGroupHeartbeatResponseData failureResponse(Throwable failure) {
         if (GroupErrorMapper.hasReason(failure, ErrorReason.MEMBER_MOVED)) {
-            return Errors.FENCED_INSTANCE_ID;
+            return errorResponse(Errors.FENCED_INSTANCE_ID);
         }
-        var error = GroupErrorMapper.ofGroupOrTopic(failure);
-        // The group has members that use another protocol.
-        return error == Errors.NON_EMPTY_GROUP ? Errors.GROUP_ID_NOT_FOUND : error;
+        if (GroupErrorMapper.hasReason(failure, ErrorReason.GROUP_NOT_EMPTY)) {
+            return errorResponse(Errors.COORDINATOR_LOAD_IN_PROGRESS)
+                    .setErrorMessage(
+                            "The group has members with group.protocol=classic;"
+                                    + " this consumer can join when they have left.");
+        }
+        return errorResponse(GroupErrorMapper.ofGroupOrTopic(failure));
     }
 
     private CompletableFuture<ConsumerGroupHeartbeatResponseData> leave(

@@ -6,6 +6,7 @@ import dev.weir.broker.group.classic.core.ClassicGroup;
 import dev.weir.broker.group.classic.core.ClassicGroupError;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.broker.group.classic.core.ClassicResponse;
+import dev.weir.broker.group.classic.core.ConsumerProtocolParser;
 import dev.weir.broker.group.classic.core.Generation;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
@@ -146,7 +147,10 @@ final class Group {
                             new GroupEffect.StreamEnded(
                                     joined.stream(), GroupError.WRONG_GROUP_TYPE));
             case GroupEvent.Heartbeat heartbeat when !classic.isEmpty() ->
-                    respond(heartbeat.callId(), Optional.of(GroupError.WRONG_GROUP_TYPE), result);
+                    respond(
+                            heartbeat.callId(),
+                            Optional.of(refusalInClassicGroup(heartbeat)),
+                            result);
             case GroupEvent.ConsumerEvent request -> {
                 consumers.handle(request, time, result);
                 if (!contents.members().isEmpty()) {
@@ -313,8 +317,30 @@ final class Group {
         } else if (!(request instanceof ClassicRequest.ConnectionClosed)) {
             output.respond(
                     request.callId(),
-                    new ClassicResponse.Rejected(ClassicGroupError.WRONG_GROUP_TYPE));
+                    new ClassicResponse.Rejected(refusalInConsumerGroup(request)));
         }
+    }
+
+    /// A group has one protocol at a time. So that a rolling restart can change `group.protocol`, a
+    /// Kafka consumer of the other protocol repeats its join until the last member has left.
+    private ClassicGroupError refusalInConsumerGroup(ClassicRequest request) {
+        boolean isProtocolChange =
+                request instanceof ClassicRequest.Join join
+                        && join.protocolType().equals(ConsumerProtocolParser.PROTOCOL_TYPE)
+                        && contents.members().stream()
+                                .anyMatch(member -> member.client().usesHeartbeats());
+        return isProtocolChange
+                ? ClassicGroupError.PROTOCOL_CHANGE_PENDING
+                : ClassicGroupError.WRONG_GROUP_TYPE;
+    }
+
+    /// Like [#refusalInConsumerGroup], for the other direction. The consumer repeats its join after
+    /// [GroupError#WRONG_GROUP_TYPE].
+    private GroupError refusalInClassicGroup(GroupEvent.Heartbeat heartbeat) {
+        if (classic.hasMembers() && !classic.isForConsumers()) {
+            return GroupError.UNKNOWN_GROUP;
+        }
+        return heartbeat.epoch() == 0 ? GroupError.WRONG_GROUP_TYPE : GroupError.UNKNOWN_MEMBER;
     }
 
     private void commitOffsets(

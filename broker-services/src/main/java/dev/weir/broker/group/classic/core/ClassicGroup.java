@@ -87,6 +87,11 @@ public final class ClassicGroup {
         return !sessions.isEmpty();
     }
 
+    /// Returns whether the members are consumers, and not, for example, workers of Kafka Connect.
+    public boolean isForConsumers() {
+        return rebalance.protocolType().equals(ConsumerProtocolParser.PROTOCOL_TYPE);
+    }
+
     /// Returns whether the group has a member with this id.
     public boolean hasMember(String memberId) {
         return sessions.find(memberId) != null;

@@ -22,7 +22,9 @@ public enum ClassicGroupError {
     TOO_LARGE,
     /// The group has members that use server-side assignment.
     WRONG_GROUP_TYPE,
-
+    /// The group has Kafka consumers that use server-side assignment. The member must repeat its
+    /// join until they have left.
+    PROTOCOL_CHANGE_PENDING,
     /// A commit names a generation, but the group does not exist.
     UNKNOWN_GROUP,
     /// A member of the consumer protocol committed with a request that has no member epoch.
