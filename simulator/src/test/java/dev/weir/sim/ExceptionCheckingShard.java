@@ -58,6 +58,11 @@ record ExceptionCheckingShard<
     }
 
     @Override
+    public void setDiskReserveLow(boolean isLow) {
+        shard.setDiskReserveLow(isLow);
+    }
+
+    @Override
     public List<F> takeImmediateEffects() {
         return shard.takeImmediateEffects();
     }

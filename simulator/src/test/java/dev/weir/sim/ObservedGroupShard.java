@@ -84,6 +84,11 @@ abstract class ObservedGroupShard
     }
 
     @Override
+    public final void setDiskReserveLow(boolean isLow) {
+        shard.setDiskReserveLow(isLow);
+    }
+
+    @Override
     public final List<GroupEffect> takeImmediateEffects() {
         return get(shard::takeImmediateEffects);
     }

@@ -74,6 +74,7 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
             boolean mayWait) {}
 
     private final TopicIdPartition partition;
+    private final int leaderEpoch;
     private final Groups groups;
     private final TransactionParticipant<Write> participant;
     private final DelayedRequests delayed = new DelayedRequests();
@@ -93,11 +94,13 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
 
     private final List<GroupEffect> immediateEffects = new ArrayList<>();
     private boolean hasCommittedAnEnd;
+    private boolean hasAcknowledgedProvisionally;
     private CoordinatorTimestamp time;
 
     GroupTransactions(
             TopicIdPartition partition, int leaderEpoch, Groups groups, CoordinatorTimestamp time) {
         this.partition = partition;
+        this.leaderEpoch = leaderEpoch;
         this.groups = groups;
         this.time = time;
         this.participant = new TransactionParticipant<>(partition, leaderEpoch, this);
@@ -146,10 +149,13 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         return input.event() instanceof GroupEvent.OffsetFetch;
     }
 
-    /// Returns whether a group has pending offsets from the log whose transaction may have been
-    /// committed long ago. Its application may have restarted while the shard had no leader, and
-    /// would process its input again if it read the previous offsets.
+    /// Returns whether a group's offsets may lack a transaction that was committed before its
+    /// application restarted, which would then process its input again. Either the transaction is
+    /// still pending in the replayed log, or this log may have lost it.
     private boolean isRecovering(String name) {
+        if (hasAcknowledgedProvisionally && mayHaveLostRecords()) {
+            return true;
+        }
         var group = groups.find(name);
         return group != null
                 && group.hasPendingOffsets()
@@ -312,23 +318,27 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
             TransactionMessage.Acknowledgement acknowledgement, List<OutcomeRun> runs) {
         if (runs.stream().anyMatch(run -> uncommittedEnds.containsKey(run.producerId()))) {
             groups.result().send(acknowledgement);
+        } else if (mayHaveLostRecords()) {
+            hasAcknowledgedProvisionally = true;
+            immediateEffects.add(new GroupEffect.SendMessage(acknowledgement.asProvisional()));
         } else {
             // The shard was loaded only after all records of earlier leaders were committed.
-            immediateEffects.add(
-                    new GroupEffect.SendMessage(
-                            mayHaveLostRecords()
-                                    ? acknowledgement.asProvisional()
-                                    : acknowledgement));
+            immediateEffects.add(new GroupEffect.SendMessage(acknowledgement));
         }
     }
 
-    /// Returns whether a member of the ELR may still take over with a longer log (ADR 0046).
+    /// Returns whether a member of the ELR may still take over with a longer log (ADR 0046), or may
+    /// just have done so: a shard sees the change of leader shortly before it is closed.
     private boolean mayHaveLostRecords() {
         return !hasCommittedAnEnd
                 && groups.image()
                         .topics()
                         .partition(partition)
-                        .filter(state -> state.isr().size() == 1 && !state.elr().isEmpty())
+                        .filter(
+                                state ->
+                                        state.leaderEpoch() > leaderEpoch
+                                                || (state.isr().size() <= 1
+                                                        && !state.elr().isEmpty()))
                         .isPresent();
     }
 

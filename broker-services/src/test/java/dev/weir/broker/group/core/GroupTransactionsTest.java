@@ -115,18 +115,7 @@ class GroupTransactionsTest {
     void onlyANewCoordinatorThatIsAloneWithAnElrAcknowledgesProvisionally() {
         producer.send(NO_MEMBER, T0, 5);
         producer.commit();
-        var topicId = GroupFixture.SHARD.topicId();
-        var alone =
-                PartitionState.builder(List.of(1, 2), List.of(new UUID(0, 1), new UUID(0, 2)))
-                        .isr(List.of(1))
-                        .elr(List.of(2))
-                        .build();
-        groups.image =
-                groups.image.with(
-                        List.of(
-                                new TopicCreated(topicId, "__consumer_offsets"),
-                                new PartitionCreated(topicId, 0, alone)));
-        groups.shard.onMetadataChanged(groups.image, groups.time());
+        publish(shardPartition().isr(List.of(1)).elr(List.of(2)).build());
 
         producer.commit();
         assertThat(producer.sent(TransactionMessage.Acknowledgement.class))
@@ -138,6 +127,34 @@ class GroupTransactionsTest {
         assertThat(producer.sent(TransactionMessage.Acknowledgement.class))
                 .last()
                 .matches(TransactionMessage.Acknowledgement::isProvisional);
+        long fetch = call(GroupEvent.OffsetFetch::new);
+        groups.advanceTime(MAX_DELAY_MS);
+        assertThat(result(fetch)).isEqualTo(GroupError.TRANSACTIONS_RECOVERING);
+    }
+
+    @Test
+    void coordinatorThatHasJustBeenReplacedAcknowledgesProvisionally() {
+        publish(shardPartition().leaderEpoch(1).build());
+
+        producer.commit();
+
+        assertThat(producer.sent(TransactionMessage.Acknowledgement.class))
+                .singleElement()
+                .matches(TransactionMessage.Acknowledgement::isProvisional);
+    }
+
+    private static PartitionState.Builder shardPartition() {
+        return PartitionState.builder(List.of(1, 2), List.of(new UUID(0, 1), new UUID(0, 2)));
+    }
+
+    private void publish(PartitionState state) {
+        var id = GroupFixture.SHARD.topicId();
+        groups.image =
+                groups.image.with(
+                        List.of(
+                                new TopicCreated(id, "__consumer_offsets"),
+                                new PartitionCreated(id, 0, state)));
+        groups.shard.onMetadataChanged(groups.image, groups.time());
     }
 
     /// A coordinator that has been replaced cannot commit, and must not return its old offsets.
