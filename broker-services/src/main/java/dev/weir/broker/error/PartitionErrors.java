@@ -285,7 +285,7 @@ public record PartitionErrors(String topic, int partition, OptionalInt requestEp
                                 + " bytes for %s exceeds the limit of "
                                 + limitBytes
                                 + " bytes; send smaller batches, or increase the topic's"
-                                + " max.message.bytes")
+                                + " max.message.bytes, which has no effect beyond 32 MiB")
                 .with("limit", limitBytes)
                 .withViolation("max.message.bytes", "at most " + limitBytes + " bytes");
     }
