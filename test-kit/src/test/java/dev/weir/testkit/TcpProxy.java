@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.testkit;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -10,9 +12,11 @@ import java.net.Socket;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -32,11 +36,17 @@ public final class TcpProxy implements AutoCloseable {
     /// every late wake-up on a busy machine would lower the rate.
     private static final long CATCH_UP_NS = 100_000_000;
 
+    private static final int PREFIX_BYTES = 256;
+
     private final ServerSocket listener;
     private final int targetPort;
     private final int chunkBytes;
     private final int queuedChunks;
     private final Queue<Closeable> sockets = new ConcurrentLinkedQueue<>();
+
+    /// The first bytes that each connected client has sent, as ISO 8859-1.
+    private final Map<Socket, String> prefixes = new ConcurrentHashMap<>();
+
     private final AtomicLong bytesUntilHold = new AtomicLong(Long.MAX_VALUE);
     private final CompletableFuture<Void> held = new CompletableFuture<>();
     private final CompletableFuture<Void> released = new CompletableFuture<>();
@@ -149,6 +159,26 @@ public final class TcpProxy implements AutoCloseable {
         delayNewConnections();
     }
 
+    /// Closes the connections whose client sent `text`, such as a Kafka client id, within its first
+    /// 256 bytes.
+    ///
+    /// @return the number of closed connections
+    public int closeConnectionsThatSent(String text) {
+        var clients =
+                prefixes.entrySet().stream()
+                        .filter(entry -> entry.getValue().contains(text))
+                        .map(Map.Entry::getKey)
+                        .toList();
+        try {
+            for (var client : clients) {
+                client.close();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return clients.size();
+    }
+
     private void accept() {
         try {
             while (isAccepting) {
@@ -169,6 +199,7 @@ public final class TcpProxy implements AutoCloseable {
             register(server);
             client.setTcpNoDelay(true);
             server.setTcpNoDelay(true);
+            prefixes.put(client, "");
             forward(client, server);
             forward(server, client);
         } catch (IOException _) {
@@ -199,10 +230,21 @@ public final class TcpProxy implements AutoCloseable {
             byte[] chunk;
             do {
                 chunk = read(from, buffer);
+                extendPrefix(from, chunk);
                 queue.put(chunk);
             } while (chunk.length > 0);
         } catch (InterruptedException _) {
             // The other socket is closed, so nothing can be delivered.
+        } finally {
+            prefixes.remove(from);
+        }
+    }
+
+    private void extendPrefix(Socket from, byte[] chunk) {
+        var prefix = prefixes.get(from);
+        if (prefix != null && prefix.length() < PREFIX_BYTES) {
+            int length = Math.min(chunk.length, PREFIX_BYTES - prefix.length());
+            prefixes.put(from, prefix + new String(chunk, 0, length, ISO_8859_1));
         }
     }
 
