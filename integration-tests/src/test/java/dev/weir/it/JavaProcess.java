@@ -3,12 +3,17 @@ package dev.weir.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.apache.kafka.common.Uuid;
+
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.StringJoiner;
 
 /// Runs the main method of a test class in a process of its own, so that it can be killed.
 ///
@@ -22,6 +27,22 @@ public final class JavaProcess implements AutoCloseable {
     ///
     /// @param log receives the output of all its runs
     public JavaProcess(Class<?> main, Path log, String... arguments) {
+
+        this.log = log;
+        this.builder =
+                new ProcessBuilder(command(List.of(), main.getName(), arguments))
+                        .redirectErrorStream(true)
+                        .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+        this.process = start();
+    }
+
+    /// Returns the command line that runs a class of the test class path.
+    ///
+    /// @param overrides jars that precede the test class path
+    static List<String> command(List<Path> overrides, String main, String... arguments) {
+        var classPath = new StringJoiner(File.pathSeparator);
+        overrides.forEach(jar -> classPath.add(jar.toString()));
+        classPath.add(System.getProperty("java.class.path"));
         var command =
                 new ArrayList<>(
                         List.of(
@@ -32,15 +53,16 @@ public final class JavaProcess implements AutoCloseable {
                                 "--enable-native-access=ALL-UNNAMED",
                                 "--sun-misc-unsafe-memory-access=allow",
                                 "-cp",
-                                System.getProperty("java.class.path"),
-                                main.getName()));
+                                classPath.toString(),
+                                main));
         command.addAll(List.of(arguments));
-        this.log = log;
-        this.builder =
-                new ProcessBuilder(command)
-                        .redirectErrorStream(true)
-                        .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-        this.process = start();
+        return command;
+    }
+
+    /// Returns Kafka's client library. As an override, it hides Weir's versions of its classes.
+    static Path kafkaClientsJar() {
+        var location = Uuid.class.getProtectionDomain().getCodeSource().getLocation();
+        return Path.of(URI.create(location.toString()));
     }
 
     private Process start() {

@@ -25,10 +25,14 @@ final class RawKafkaConnection implements AutoCloseable {
     private final RequestHeader header;
 
     RawKafkaConnection(ClusterNodeProcess node, ApiKeys api, int version) throws IOException {
+        this(node.host(), node.port(), api, version);
+    }
+
+    RawKafkaConnection(String host, int port, ApiKeys api, int version) throws IOException {
         header = new RequestHeader(api, (short) version, "socket", 0);
         socket.setReceiveBufferSize(64 << 10);
         socket.setSoTimeout(Math.toIntExact(Await.TIMEOUT.toMillis()));
-        socket.connect(new InetSocketAddress(node.host(), node.port()));
+        socket.connect(new InetSocketAddress(host, port));
     }
 
     void send(ApiMessage request) throws IOException {

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.it.MatrixCell.Event;
+import dev.weir.it.MatrixCell.Outcome;
+import dev.weir.it.MatrixCell.Role;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/// Runs Kafka's client libraries in four roles through six events, on Weir and on Apache Kafka.
+///
+/// `docs/reference/client-compatibility.md` describes the matrix, and "Run the client matrix" in
+/// `CONTRIBUTING.md` the system properties.
+@Tag("client-matrix")
+class ClientMatrixIT {
+    private static final int REPETITIONS = 3;
+
+    @TempDir private Path directory;
+
+    private final MatrixRun weir = new MatrixRun(MatrixWeirCluster::new);
+    private final MatrixRun kafka = new MatrixRun(MatrixKafkaCluster::new);
+
+    @Test
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void noCellFailsOnWeirAndPassesOnKafka() throws Exception {
+        var cells = selectedCells();
+        runOnBoth("", cells);
+        var repeated =
+                cells.stream()
+                        .filter(this::failsOnlyOnWeir)
+                        .flatMap(cell -> Collections.nCopies(REPETITIONS, cell).stream())
+                        .toList();
+        if (!repeated.isEmpty()) {
+            runOnBoth("-repeated", repeated);
+        }
+
+        var page =
+                Boolean.getBoolean("matrix.update")
+                        ? MatrixPage.FILE
+                        : Path.of("target/client-compatibility.md");
+        Files.writeString(page, new MatrixPage(weir, kafka).render(cells));
+
+        assertThat(cells.stream().filter(this::failsOnlyOnWeir))
+                .as("cells that fail only on Weir; see %s and %s", page, directory)
+                .isEmpty();
+        // A fault in the test itself would fail cells on both systems.
+        assertThat(cells)
+                .filteredOn(
+                        cell -> cell.client().equals("java-4") && cell.event() != Event.RECREATE)
+                .allSatisfy(
+                        cell ->
+                                assertThat(weir.results(cell))
+                                        .allMatch(
+                                                result ->
+                                                        result.outcome().compareTo(Outcome.RECOVERS)
+                                                                <= 0));
+    }
+
+    private boolean failsOnlyOnWeir(MatrixCell cell) {
+        return cell.failsOnlyOnWeir(weir.results(cell), kafka.results(cell));
+    }
+
+    /// Runs both systems at the same time, because a run mostly waits.
+    private void runOnBoth(String suffix, List<MatrixCell> cells) throws Exception {
+        try (var threads = Executors.newCachedThreadPool()) {
+            var runs = Map.of("weir", weir, "kafka", kafka);
+            MatrixRun.forAll(
+                    threads,
+                    List.copyOf(runs.keySet()),
+                    name -> runs.get(name).run(directory.resolve(name + suffix), cells));
+        }
+    }
+
+    private static List<MatrixCell> selectedCells() {
+        var cells = new ArrayList<MatrixCell>();
+        for (var event :
+                select("matrix.events", Stream.of(Event.values()).map(Event::name).toList())) {
+            for (var client :
+                    select("matrix.clients", List.copyOf(MatrixDriver.commands().keySet()))) {
+                for (var role : Role.values()) {
+                    cells.add(new MatrixCell(Event.valueOf(event), client, role));
+                }
+            }
+        }
+        return cells;
+    }
+
+    private static List<String> select(String property, List<String> all) {
+        var selected = List.of(System.getProperty(property, String.join(",", all)).split(","));
+        assertThat(selected).as(property).isSubsetOf(all);
+        return selected;
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.it;
+
+import java.util.List;
+import java.util.Locale;
+
+/// One combination of the client matrix.
+record MatrixCell(Event event, String client, Role role) {
+
+    enum Role {
+        PLAIN,
+        IDEMPOTENT,
+        TRANSACTIONAL,
+        CONSUMER
+    }
+
+    enum Event {
+        RECONNECT,
+        RECREATE,
+        ADD_PARTITIONS,
+        KILL,
+        ROLLING_RESTART,
+        IDLE;
+
+        boolean stopsNodes() {
+            return this == KILL || this == ROLLING_RESTART;
+        }
+
+        boolean changesTopic() {
+            return this == RECREATE || this == ADD_PARTITIONS;
+        }
+    }
+
+    /// What the application saw, from best to worst. The compatibility page defines the values.
+    enum Outcome {
+        OK,
+        RECOVERS,
+        STOPS,
+        WRONG_DATA;
+
+        String label() {
+            return name().toLowerCase(Locale.ROOT).replace('_', ' ');
+        }
+    }
+
+    /// @param detail the violated check or the first error, or empty
+    record Result(Outcome outcome, String detail) {}
+
+    /// Returns whether a result on Weir is worse than all results on Kafka. While nodes stop or a
+    /// consumer's topic is missing, it depends on timing whether a call fails, so an error that the
+    /// client recovers from is accepted.
+    boolean isWorse(Result weir, List<Result> kafka) {
+        boolean dependsOnTiming =
+                event.stopsNodes() || (event == Event.RECREATE && role == Role.CONSUMER);
+        var accepted = dependsOnTiming ? Outcome.RECOVERS : Outcome.OK;
+        return weir.outcome().compareTo(accepted) > 0
+                && kafka.stream().allMatch(each -> weir.outcome().compareTo(each.outcome()) > 0);
+    }
+
+    /// Returns whether Weir is worse than Kafka in most runs, or alone in having wrong data in any.
+    boolean failsOnlyOnWeir(List<Result> weir, List<Result> kafka) {
+        var worse =
+                weir.stream().filter(each -> isWorse(each, kafka)).map(Result::outcome).toList();
+        return worse.size() * 2 > weir.size() || worse.contains(Outcome.WRONG_DATA);
+    }
+}
