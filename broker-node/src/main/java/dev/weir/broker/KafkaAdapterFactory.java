@@ -4,6 +4,7 @@ package dev.weir.broker;
 import dev.weir.broker.admin.AdminServices;
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.catalog.QuorumProgressService;
+import dev.weir.broker.catalog.RecentNodeFailures;
 import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.gateway.GatewayService;
@@ -49,6 +50,7 @@ import org.jspecify.annotations.Nullable;
 /// that calls the node's services.
 record KafkaAdapterFactory(
         ServiceWiring.Dependencies dependencies,
+        RecentNodeFailures failures,
         ProduceService produceService,
         ProducerIdService producerIds,
         FetchService fetch,
@@ -80,7 +82,8 @@ record KafkaAdapterFactory(
 
     private KafkaClusterView view(@Nullable Endpoint gateway) {
         var identity = dependencies.identity();
-        return new KafkaClusterView(identity.nodeId(), identity.clusterId(), metadata, gateway);
+        return new KafkaClusterView(
+                identity.nodeId(), identity.clusterId(), metadata, failures, gateway);
     }
 
     /// Creates the handlers for all APIs.

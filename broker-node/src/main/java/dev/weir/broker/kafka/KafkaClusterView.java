@@ -4,6 +4,7 @@ package dev.weir.broker.kafka;
 import dev.weir.broker.catalog.BrokerMetadata;
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.catalog.MetadataView;
+import dev.weir.broker.catalog.RecentNodeFailures;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
@@ -31,6 +32,7 @@ public final class KafkaClusterView {
     private final String clusterId;
 
     private final MetadataReadService metadata;
+    private final RecentNodeFailures failures;
     private final @Nullable Endpoint gateway;
 
     /// An advertised broker.
@@ -59,13 +61,18 @@ public final class KafkaClusterView {
     /// @param gateway the single address through which clients reach all nodes; null if they
     ///   connect to each node directly
     public KafkaClusterView(
-            int nodeId, UUID clusterId, MetadataReadService metadata, @Nullable Endpoint gateway) {
+            int nodeId,
+            UUID clusterId,
+            MetadataReadService metadata,
+            RecentNodeFailures failures,
+            @Nullable Endpoint gateway) {
 
         this.nodeId = nodeId;
         this.gateway = gateway;
         // Kafka's text form of an id: 22 Base64 characters.
         this.clusterId = KafkaUuids.toKafka(clusterId).toString();
         this.metadata = metadata;
+        this.failures = failures;
     }
 
     public MetadataReadService metadata() {
@@ -117,6 +124,18 @@ public final class KafkaClusterView {
             return List.of(new Broker(GATEWAY_ID, gateway, Optional.empty()));
         }
         return liveBrokers().stream().map(Broker::of).toList();
+    }
+
+    /// Like [#brokers], and includes the [RecentNodeFailures], which lead no partition.
+    public List<Broker> brokersWithRecentFailures() {
+        if (gateway != null) {
+            return brokers();
+        }
+        return metadata.brokers().values().stream()
+                .filter(broker -> broker.membership() != BrokerMembership.DECOMMISSIONED)
+                .filter(broker -> !broker.isFenced() || failures.contains(broker.nodeId()))
+                .map(Broker::of)
+                .toList();
     }
 
     /// Returns the broker id that is advertised as the controller. Any node accepts controller

@@ -108,7 +108,7 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
                 new MetadataResponseData()
                         .setClusterId(node.clusterId())
                         .setControllerId(node.controllerId());
-        for (var broker : node.brokers()) {
+        for (var broker : node.brokersWithRecentFailures()) {
             response.brokers()
                     .add(
                             new MetadataResponseBroker()
