@@ -92,13 +92,14 @@ class Platformatic extends Instance {
       stream.on("data", (record) => this.received.push(record)).on("error", (error) => (this.crash = error));
     } else {
       const transactional = role === "TRANSACTIONAL" && { transactionalId };
-      this.producer = new lib.Producer({ ...common, ...transactional, acks: -1, idempotent: role !== "PLAIN" });
+      this.producer = new lib.Producer({ ...common, ...transactional, idempotent: role !== "PLAIN" });
     }
   }
 
   async send(partition, value) {
     const messages = [{ topic: this.topic, partition: Number(partition), value: Buffer.from(value) }];
-    await (this.transaction ?? this.producer).send({ messages });
+    // The library ignores the producer's own option, and would use acks=1.
+    await (this.transaction ?? this.producer).send({ messages, acks: -1 });
   }
 
   async begin() {

@@ -4,7 +4,7 @@ package dev.weir.broker;
 import dev.weir.broker.admin.AdminServices;
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.catalog.QuorumProgressService;
-import dev.weir.broker.catalog.RecentNodeFailures;
+import dev.weir.broker.catalog.RecentlyFencedNodes;
 import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.gateway.GatewayService;
@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 /// that calls the node's services.
 record KafkaAdapterFactory(
         ServiceWiring.Dependencies dependencies,
-        RecentNodeFailures failures,
+        RecentlyFencedNodes recentlyFenced,
         ProduceService produceService,
         ProducerIdService producerIds,
         FetchService fetch,
@@ -83,7 +83,7 @@ record KafkaAdapterFactory(
     private KafkaClusterView view(@Nullable Endpoint gateway) {
         var identity = dependencies.identity();
         return new KafkaClusterView(
-                identity.nodeId(), identity.clusterId(), metadata, failures, gateway);
+                identity.nodeId(), identity.clusterId(), metadata, recentlyFenced, gateway);
     }
 
     /// Creates the handlers for all APIs.

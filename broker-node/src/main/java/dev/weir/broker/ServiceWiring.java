@@ -17,7 +17,7 @@ import dev.weir.broker.audit.AuditTopic;
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.catalog.NodeInfoService;
 import dev.weir.broker.catalog.QuorumProgressService;
-import dev.weir.broker.catalog.RecentNodeFailures;
+import dev.weir.broker.catalog.RecentlyFencedNodes;
 import dev.weir.broker.catalog.ReplicaDiskUsageService;
 import dev.weir.broker.catalog.ServerIdentity;
 import dev.weir.broker.catalog.wire.MetadataPeers;
@@ -317,12 +317,12 @@ public final class ServiceWiring implements AutoCloseable {
         var reassignments = wireReassignments(submitter, clusterStatus.incidents());
         wireAdmin(submitter, clusterStatus.statusService(), reassignments);
 
-        var failures = new RecentNodeFailures(StreamTimer::nowMs);
-        subscribe(failures);
+        var recentlyFenced = new RecentlyFencedNodes(StreamTimer::nowMs);
+        subscribe(recentlyFenced);
         kafkaFactory =
                 new KafkaAdapterFactory(
                         dependencies,
-                        failures,
+                        recentlyFenced,
                         produce,
                         producerIds,
                         fetch,

@@ -4,7 +4,7 @@ package dev.weir.broker.kafka;
 import dev.weir.broker.catalog.BrokerMetadata;
 import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.catalog.MetadataView;
-import dev.weir.broker.catalog.RecentNodeFailures;
+import dev.weir.broker.catalog.RecentlyFencedNodes;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.PartitionState;
@@ -32,7 +32,7 @@ public final class KafkaClusterView {
     private final String clusterId;
 
     private final MetadataReadService metadata;
-    private final RecentNodeFailures failures;
+    private final RecentlyFencedNodes recentlyFenced;
     private final @Nullable Endpoint gateway;
 
     /// An advertised broker.
@@ -64,7 +64,7 @@ public final class KafkaClusterView {
             int nodeId,
             UUID clusterId,
             MetadataReadService metadata,
-            RecentNodeFailures failures,
+            RecentlyFencedNodes recentlyFenced,
             @Nullable Endpoint gateway) {
 
         this.nodeId = nodeId;
@@ -72,7 +72,7 @@ public final class KafkaClusterView {
         // Kafka's text form of an id: 22 Base64 characters.
         this.clusterId = KafkaUuids.toKafka(clusterId).toString();
         this.metadata = metadata;
-        this.failures = failures;
+        this.recentlyFenced = recentlyFenced;
     }
 
     public MetadataReadService metadata() {
@@ -126,14 +126,14 @@ public final class KafkaClusterView {
         return liveBrokers().stream().map(Broker::of).toList();
     }
 
-    /// Like [#brokers], and includes the [RecentNodeFailures], which lead no partition.
-    public List<Broker> brokersWithRecentFailures() {
+    /// Like [#brokers], and includes the [RecentlyFencedNodes], which lead no partition.
+    public List<Broker> brokersWithRecentlyFenced() {
         if (gateway != null) {
             return brokers();
         }
         return metadata.brokers().values().stream()
                 .filter(broker -> broker.membership() != BrokerMembership.DECOMMISSIONED)
-                .filter(broker -> !broker.isFenced() || failures.contains(broker.nodeId()))
+                .filter(broker -> !broker.isFenced() || recentlyFenced.contains(broker.nodeId()))
                 .map(Broker::of)
                 .toList();
     }

@@ -108,7 +108,7 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
                 new MetadataResponseData()
                         .setClusterId(node.clusterId())
                         .setControllerId(node.controllerId());
-        for (var broker : node.brokersWithRecentFailures()) {
+        for (var broker : node.brokersWithRecentlyFenced()) {
             response.brokers()
                     .add(
                             new MetadataResponseBroker()

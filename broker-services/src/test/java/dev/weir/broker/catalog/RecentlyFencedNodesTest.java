@@ -19,38 +19,38 @@ import java.util.Optional;
 import java.util.UUID;
 
 /// Tests which fenced nodes stay in the metadata of Kafka clients.
-class RecentNodeFailuresTest {
+class RecentlyFencedNodesTest {
 
     private long nowMs;
     private ClusterImage image = ClusterImage.EMPTY;
-    private final RecentNodeFailures failures = new RecentNodeFailures(() -> nowMs);
+    private final RecentlyFencedNodes recentlyFenced = new RecentlyFencedNodes(() -> nowMs);
 
     @Test
     void containsAFailedNodeWithoutAGapUntilTheRetentionEnds() {
         apply(fencedNode(1), new BrokerUnfenced(1, 1));
-        assertThat(failures.contains(1)).as("the caller sees the failure first").isTrue();
+        assertThat(recentlyFenced.contains(1)).as("the caller sees the failure first").isTrue();
 
         apply(new BrokerFenced(1, 1));
-        nowMs += RecentNodeFailures.RETENTION_MS - 1;
+        nowMs += RecentlyFencedNodes.RETENTION_MS - 1;
         apply(fencedNode(2));
-        assertThat(failures.contains(1)).isTrue();
+        assertThat(recentlyFenced.contains(1)).isTrue();
 
         nowMs++;
-        assertThat(failures.contains(1)).isFalse();
+        assertThat(recentlyFenced.contains(1)).isFalse();
     }
 
     @Test
-    void omitsANodeThatIsStartingOrHasShutDown() {
+    void containsANodeThatHasShutDownButNoneThatIsStarting() {
         apply(fencedNode(1), fencedNode(2), new BrokerUnfenced(2, 2));
         apply(new BrokerShutdownStarted(2, 2), new BrokerFenced(2, 2));
 
-        assertThat(failures.contains(1)).isFalse();
-        assertThat(failures.contains(2)).isFalse();
+        assertThat(recentlyFenced.contains(1)).isFalse();
+        assertThat(recentlyFenced.contains(2)).isTrue();
     }
 
     private void apply(MetadataRecord... records) {
         image = image.with(List.of(records));
-        failures.onSnapshot(image);
+        recentlyFenced.onSnapshot(image);
     }
 
     /// A node is fenced when it registers.

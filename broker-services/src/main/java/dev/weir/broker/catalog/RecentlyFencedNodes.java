@@ -11,7 +11,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
-/// Tracks the nodes that were fenced a moment ago without a controlled shutdown.
+/// Tracks the nodes that were fenced a moment ago, after a failure or a shutdown.
 ///
 /// Kafka lists a failed broker in its metadata until the broker's session expires, and some clients
 /// rely on that: they look for a new coordinator after a connection to the old one fails, but not
@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
 /// milliseconds, so it keeps listing the node for [#RETENTION_MS].
 ///
 /// Thread-safe. Images must be applied in order.
-public final class RecentNodeFailures implements ImageListener {
+public final class RecentlyFencedNodes implements ImageListener {
 
     /// Kafka's default session timeout, less its heartbeat interval.
     static final long RETENTION_MS = 7_000;
@@ -27,24 +27,24 @@ public final class RecentNodeFailures implements ImageListener {
     private final LongSupplier nowMs;
 
     @GuardedBy("this")
-    private final Map<Integer, Long> failedAtMs = new HashMap<>();
+    private final Map<Integer, Long> fencedAtMs = new HashMap<>();
 
     @GuardedBy("this")
     private ClusterImage applied = ClusterImage.EMPTY;
 
     /// @param nowMs a monotonic clock
-    public RecentNodeFailures(LongSupplier nowMs) {
+    public RecentlyFencedNodes(LongSupplier nowMs) {
         this.nowMs = nowMs;
     }
 
     @Override
     public synchronized void onSnapshot(ClusterImage image) {
-        failedAtMs.values().removeIf(timeMs -> !isRecent(timeMs));
+        fencedAtMs.values().removeIf(timeMs -> !isRecent(timeMs));
         for (var broker : image.brokers().all()) {
-            if (!broker.isFenced() || broker.isShuttingDown()) {
-                failedAtMs.remove(broker.nodeId());
+            if (!broker.isFenced()) {
+                fencedAtMs.remove(broker.nodeId());
             } else if (wasRunning(broker.nodeId())) {
-                failedAtMs.put(broker.nodeId(), nowMs.getAsLong());
+                fencedAtMs.put(broker.nodeId(), nowMs.getAsLong());
             }
         }
         applied = image;
@@ -58,10 +58,10 @@ public final class RecentNodeFailures implements ImageListener {
         applied = image;
     }
 
-    /// Returns whether a node that the caller sees as fenced has failed within [#RETENTION_MS]. The
-    /// caller's image may be newer than the last one that was applied here.
+    /// Returns whether a node that the caller sees as fenced was running within [#RETENTION_MS].
+    /// The caller's image may be newer than the last one that was applied here.
     public synchronized boolean contains(int fencedNodeId) {
-        var timeMs = failedAtMs.get(fencedNodeId);
+        var timeMs = fencedAtMs.get(fencedNodeId);
         return timeMs == null ? wasRunning(fencedNodeId) : isRecent(timeMs);
     }
 
@@ -71,9 +71,6 @@ public final class RecentNodeFailures implements ImageListener {
 
     @GuardedBy("this")
     private boolean wasRunning(int nodeId) {
-        return applied.brokers()
-                .broker(nodeId)
-                .filter(broker -> !broker.isFenced() && !broker.isShuttingDown())
-                .isPresent();
+        return applied.brokers().broker(nodeId).filter(broker -> !broker.isFenced()).isPresent();
     }
 }
