@@ -113,6 +113,67 @@ class KafkaRecordSemanticsTest {
         assertThat(all).extracting(InitProducerIdResponseData::producerId).doesNotHaveDuplicates();
     }
 
+    @Test
+    void batchWhoseSequencesWrapIsStoredOnceAndItsProducerContinues() {
+        var topic = topic(Map.of());
+        long id = initProducerId(-1, -1).producerId();
+        assertThat(produce(topic, sequenced(id, Integer.MAX_VALUE - 1)).baseOffset()).isZero();
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            var batch = TestApiClient.sequenced(id, 0, Integer.MAX_VALUE, "a", "b", "c");
+            assertThat(produce(topic, batch).baseOffset()).isEqualTo(1);
+        }
+
+        assertThat(produce(topic, sequenced(id, 2)).baseOffset()).isEqualTo(4);
+    }
+
+    @Test
+    void epochThatTheClientRaisesItselfRestartsTheSequencesOfOnePartitionAtATime() {
+        var first = topic(Map.of());
+        var second = topic(Map.of());
+        long id = initProducerId(-1, -1).producerId();
+        assertThat(produce(first, sequenced(id, 0)).baseOffset()).isZero();
+        assertThat(produce(second, sequenced(id, 0)).baseOffset()).isZero();
+
+        var raised = produce(first, TestApiClient.sequenced(id, 1, 0, "value"));
+
+        assertThat(raised.baseOffset()).isEqualTo(1);
+        assertThat(Errors.forCode(produce(first, sequenced(id, 1)).errorCode()))
+                .isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
+        assertThat(produce(second, sequenced(id, 1)).baseOffset()).isEqualTo(1);
+    }
+
+    @Test
+    void fiveBatchesThatAreResentOnAnotherConnectionKeepTheirOffsets() {
+        var topic = topic(Map.of());
+        long id = initProducerId(-1, -1).producerId();
+        try (var lost = new RawKafkaClient(node.node().port())) {
+            for (int sequence = 0; sequence < 5; sequence++) {
+                var request = RecordRequestFactory.produce(-1, topic, 0, sequenced(id, sequence));
+                var _ = lost.call(KafkaApi.PRODUCE, 9, request, new ProduceResponseData());
+            }
+        }
+        assertThat(latestOffset(topic)).isEqualTo(5);
+
+        for (int sequence = 0; sequence < 5; sequence++) {
+            assertThat(produce(topic, sequenced(id, sequence)).baseOffset()).isEqualTo(sequence);
+        }
+
+        assertThat(latestOffset(topic)).isEqualTo(5);
+    }
+
+    @Test
+    void retryOfADeletedBatchIsStillADuplicate() {
+        var topic = topic(Map.of());
+        long id = initProducerId(-1, -1).producerId();
+        assertThat(produce(topic, sequenced(id, 0)).baseOffset()).isZero();
+
+        assertThat(deleteRecords(topic, 1)).isEqualTo(1);
+
+        assertThat(produce(topic, sequenced(id, 0)).baseOffset()).isZero();
+        assertThat(produce(topic, sequenced(id, 1)).baseOffset()).isEqualTo(1);
+    }
+
     /// librdkafka writes 0 into the header of a batch whose timestamps are all negative.
     @ParameterizedTest
     @CsvSource({"-1, 0, -1", "-5, 0, -1", "1000, 5000, 1000", "1000, 9223372036854775807, 1000"})

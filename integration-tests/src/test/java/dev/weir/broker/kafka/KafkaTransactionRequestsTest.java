@@ -16,12 +16,18 @@ import dev.weir.replica.core.ProducerIdentity;
 import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTransactionsOptions;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.admin.TransactionState;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;
 import org.apache.kafka.common.message.EndTxnResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
@@ -408,5 +414,121 @@ class KafkaTransactionRequestsTest {
                                 .errorCode())
                 .isEqualTo(Errors.INVALID_REQUEST.code());
         ok(producer.commit(5));
+    }
+
+    @Test
+    void transactionCommitsAfterItsTopicIsDeletedAndTheNextOneOpens() throws Exception {
+        ok(producer.addPartition(3));
+        ok(producer.produce(9, 0, "deleted"));
+        admin.deleteTopics(List.of(id)).all().get();
+
+        ok(producer.commit(3));
+
+        admin.createTopics(List.of(new NewTopic(id, 1, (short) 1))).all().get();
+        ok(producer.addPartition(3));
+        ok(producer.produce(9, 1, "next"));
+        ok(producer.commit(3));
+        assertThat(committed()).containsExactly("next");
+    }
+
+    @Test
+    void abortedTransactionTakesOneOffsetMoreThanItsRecords() throws Exception {
+        var partition = new TopicPartition(id, 0);
+        ok(producer.addPartition(3));
+        ok(producer.produce(9, 0, "first"));
+        ok(producer.produce(9, 1, "second"));
+
+        ok(producer.abort(3));
+        ok(producer.abort(3));
+        newInstance().close();
+
+        assertThat(committed()).isEmpty();
+        var latest = admin.listOffsets(Map.of(partition, OffsetSpec.latest()));
+        assertThat(latest.partitionResult(partition).get().offset()).isEqualTo(3);
+    }
+
+    @Test
+    void repeatedRequestForANewEpochGetsTheSameOneAndRestartsTheSequences() {
+        ok(producer.addPartition(3));
+        ok(producer.produce(9, 0, "aborted"));
+        ok(producer.abort(3));
+        var previous = producer.identity;
+        ok(producer.init(4, TIMEOUT_MS));
+        var raised = producer.identity;
+
+        producer.identity = previous;
+        producer.reconnect().close();
+        ok(producer.init(4, TIMEOUT_MS));
+
+        assertThat(producer.identity).isEqualTo(raised).isNotEqualTo(previous);
+        ok(producer.addPartition(3));
+        ok(producer.produce(9, 0, "next"));
+        ok(producer.commit(3));
+        assertThat(committed()).containsExactly("next");
+    }
+
+    @Test
+    void legacyBatchThatArrivesAfterItsAbortMarkerOpensNoTransaction() {
+        ok(producer.addPartition(3));
+        ok(producer.produce(9, 0, "aborted"));
+        ok(producer.abort(3));
+        // Waits for the marker.
+        assertThat(committed()).isEmpty();
+
+        assertThat(producer.produce(9, 1, "late")).isEqualTo(Errors.INVALID_TXN_STATE);
+
+        ok(producer.addPartition(3));
+        ok(producer.produce(9, 1, "next"));
+        ok(producer.commit(3));
+        assertThat(committed()).containsExactly("next");
+    }
+
+    @Test
+    void offsetWithTooMuchMetadataDoesNotStayPending() throws Exception {
+        admin.createPartitions(Map.of(id, NewPartitions.increaseTo(2))).all().get();
+        setOffset(1, 3);
+        ok(producer.addOffsets(3));
+
+        assertThat(producer.sendOffsets(3, 7, List.of("", "x".repeat(5_000))))
+                .containsExactly(Errors.NONE, Errors.OFFSET_METADATA_TOO_LARGE);
+
+        assertThat(stableOffset(1)).isEqualTo(3);
+        ok(producer.commit(3));
+        eventually(() -> assertThat(stableOffset(0)).isEqualTo(7));
+        assertThat(stableOffset(1)).isEqualTo(3);
+    }
+
+    @Test
+    void offsetOfAnAbandonedIdGivesWayToTheCommittedOneAfterTheTimeout() throws Exception {
+        setOffset(0, 3);
+        producer.start(SHORT_TIMEOUT_MS);
+
+        assertThat(producer.sendOffsets(5, 7, List.of(""))).containsExactly(Errors.NONE);
+        producer.reconnect().close();
+
+        producer.awaitState("CompleteAbort");
+        eventually(() -> assertThat(stableOffset(0)).isEqualTo(3));
+    }
+
+    /// Commits an offset outside a transaction, which also waits for the group's coordinator.
+    private void setOffset(int partition, long offset) throws Exception {
+        var offsets = Map.of(new TopicPartition(id, partition), new OffsetAndMetadata(offset));
+        admin.alterConsumerGroupOffsets(id, offsets).all().get();
+    }
+
+    /// Returns -1 while the partition has a pending offset.
+    private long stableOffset(int partition) {
+        var topic =
+                new OffsetFetchRequestTopic().setName(id).setPartitionIndexes(List.of(partition));
+        var request =
+                new OffsetFetchRequestData()
+                        .setGroupId(id)
+                        .setRequireStable(true)
+                        .setTopics(List.of(topic));
+        var response =
+                producer.connection()
+                        .call(KafkaApi.OFFSET_FETCH, 7, request, new OffsetFetchResponseData());
+        ok(Errors.forCode(response.errorCode()));
+        return response.topics().getFirst().partitions().getFirst().committedOffset();
     }
 }

@@ -26,6 +26,10 @@ import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -138,6 +142,37 @@ final class RawTransactionalProducer implements AutoCloseable {
                                 request,
                                 new AddOffsetsToTxnResponseData())
                         .errorCode());
+    }
+
+    /// Sends an offset for the group that is named like the transactional id, without a member.
+    ///
+    /// @param metadata one entry for each partition, from partition 0 on
+    List<Errors> sendOffsets(int version, long offset, List<String> metadata) {
+        var topic = new TxnOffsetCommitRequestTopic().setName(id);
+        for (int i = 0; i < metadata.size(); i++) {
+            var partition =
+                    new TxnOffsetCommitRequestPartition()
+                            .setPartitionIndex(i)
+                            .setCommittedOffset(offset)
+                            .setCommittedMetadata(metadata.get(i));
+            topic.partitions().add(partition);
+        }
+        var request =
+                new TxnOffsetCommitRequestData()
+                        .setTransactionalId(id)
+                        .setGroupId(id)
+                        .setProducerId(identity.producerId())
+                        .setProducerEpoch(identity.epoch())
+                        .setTopics(List.of(topic));
+        var response =
+                connection.call(
+                        KafkaApi.TXN_OFFSET_COMMIT,
+                        version,
+                        request,
+                        new TxnOffsetCommitResponseData());
+        return response.topics().getFirst().partitions().stream()
+                .map(result -> Errors.forCode(result.errorCode()))
+                .toList();
     }
 
     ProduceRequestData produceRequest(int sequence, String value) {
