@@ -38,14 +38,6 @@ enum AllowedDifference {
             d ->
                     d.has(ReplicaRequestGenerator.CREATES_TOPIC, JsonNode::asBoolean)
                             && d.isError(Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.NONE)),
-    FOLLOWER_WITHOUT_RACK(
-            d ->
-                    d.is(ApiKeys.FETCH)
-                            && d.has(ReplicaRequestGenerator.AT_FOLLOWER, JsonNode::asBoolean)
-                            && d.has("rack_id", rack -> rack.asText().isEmpty())
-                            && (d.isError(Errors.NONE, Errors.NOT_LEADER_OR_FOLLOWER)
-                                    || (d.path().equals("node_endpoints")
-                                            && d.kafka().isMissingNode()))),
     FETCH_LEADER_HINT(
             d ->
                     d.is(ApiKeys.FETCH)

@@ -12,10 +12,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 /// requests that create topics automatically.
 final class ReplicaRequestGenerator {
 
-    /// A request field that marks a read from a follower. The field is not sent.
-    static final String AT_FOLLOWER = "at_follower";
-
-    /// The same for a read from a node without a replica.
+    /// A request field that marks a read from a node without a replica. The field is not sent.
     static final String AT_NON_REPLICA = "at_non_replica";
 
     /// A request field that marks the request that creates a topic. The field is not sent.
@@ -99,9 +96,7 @@ final class ReplicaRequestGenerator {
                 choices.oneOf(ApiKeys.FETCH, ApiKeys.LIST_OFFSETS, ApiKeys.OFFSET_FOR_LEADER_EPOCH);
         var node = cluster.anyNode();
         body.put("rack_id", choices.oneOf("", "rack"));
-        body.put(
-                AT_FOLLOWER,
-                node.node(sequence.kafka()) == topic.follower(partition).node(sequence.kafka()));
+
         body.put(
                 AT_NON_REPLICA,
                 node.node(sequence.kafka()) == topic.nonReplica(partition).node(sequence.kafka()));

@@ -89,6 +89,15 @@ class ReplacedLeaderTest {
                 .until(() -> read(2, 2).getRecords(0).getOffset() == 2);
     }
 
+    @Test
+    void followerServesAClientWithoutARackButLeavesUnknownOffsetsToTheLeader() {
+        createTopic(2, List.of(2, 1));
+
+        await("the follower serves the fetch").until(() -> fetch(1, 0) == Errors.NONE);
+
+        assertThat(fetch(1, 100)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    }
+
     /// The stopped replica becomes an eligible leader replica, and could be elected.
     @Test
     void reportsOutOfRangeWhileAReplicaIsDown() {

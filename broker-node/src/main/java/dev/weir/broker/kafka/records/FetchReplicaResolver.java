@@ -26,6 +26,9 @@ import java.util.List;
 /// Thread-safe.
 record FetchReplicaResolver(FetchService service, LeaderHintResolver leaders) {
 
+    /// The first version that a follower may serve (KIP-392).
+    private static final int FOLLOWER_VERSION = 11;
+
     /// The first version that names the leader in an error response.
     private static final int LEADER_HINT_VERSION = 16;
 
@@ -35,7 +38,7 @@ record FetchReplicaResolver(FetchService service, LeaderHintResolver leaders) {
     ///   or the redirect
     boolean resolve(CachedPartition cached, InFlightFetch fetch) {
         var call = fetch.call();
-        var rack = fetch.request().rackId();
+        boolean allowsFollower = allowsFollower(call);
         var data = cached.responseData();
         try {
             var name = cached.key();
@@ -45,7 +48,7 @@ record FetchReplicaResolver(FetchService service, LeaderHintResolver leaders) {
                             : new RequestedTopic.ById(KafkaUuids.toJava(name.topicId()));
             var local = service.replicaForRecords(call.caller(), key, name.partition());
             var replica = local.replica();
-            var error = LeaderEpochValidator.check(replica, cached.leaderEpoch(), !rack.isEmpty());
+            var error = LeaderEpochValidator.check(replica, cached.leaderEpoch(), allowsFollower);
             if (error != Errors.NONE) {
                 data.setErrorCode(error.code());
                 data.setAbortedTransactions(null);
@@ -57,7 +60,7 @@ record FetchReplicaResolver(FetchService service, LeaderHintResolver leaders) {
             if (redirect(cached, replica, fetch)) {
                 return false;
             }
-            cached.setReplica(replica, !rack.isEmpty());
+            cached.setReplica(replica, allowsFollower);
             return true;
         } catch (ApiException e) {
             data.setErrorCode(FetchErrorMapper.normalize(KafkaErrors.ofLookup(e.error())).code());
@@ -67,6 +70,14 @@ record FetchReplicaResolver(FetchService service, LeaderHintResolver leaders) {
             }
             return false;
         }
+    }
+
+    /// As in Kafka, the client needs no rack. Some clients repeat a fetch at the former leader if
+    /// its partitions have moved to different nodes. A gateway finds each leader itself.
+    private boolean allowsFollower(KafkaCall call) {
+        return call.version() >= FOLLOWER_VERSION
+                && !leaders.node().isGateway()
+                && !call.caller().isForwarded();
     }
 
     /// Names a preferred read replica in the response if one in the client's rack has the offset.
