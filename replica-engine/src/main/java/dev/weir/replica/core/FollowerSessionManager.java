@@ -43,6 +43,9 @@ final class FollowerSessionManager {
     /// From this timeout extension on, the ISR shrinks only if records are waiting for a follower.
     static final long OVERLOAD_EXTENSION_MS = 500;
 
+    /// A lag of the leader's own disk is forgotten over this multiple of its duration.
+    private static final int OWN_LAG_DECAY_FACTOR = 10;
+
     private final ReplicaContext context;
     private final int leaderEpoch;
     private final TreeMap<Integer, FollowerSession> followers = new TreeMap<>();
@@ -53,6 +56,11 @@ final class FollowerSessionManager {
 
     /// The lag of the leader's own disk just before its last flush completed.
     private long lastOwnLagMs;
+
+    /// The result of [#recentOwnLagMs] when the last flush completed, at `lastFlushMs`.
+    private long peakOwnLagMs;
+
+    private long lastFlushMs;
 
     private long checkedMs;
     private long graceUntilMs = Long.MIN_VALUE;
@@ -391,7 +399,19 @@ final class FollowerSessionManager {
     /// Records that a flush of the leader's own log has completed.
     void onFlushed() {
         lastOwnLagMs = context.nowMs() - ownDisk.caughtUpMs();
+        peakOwnLagMs =
+                Math.min(context.limits().lagTimeMaxMs(), Math.max(lastOwnLagMs, recentOwnLagMs()));
+        lastFlushMs = context.nowMs();
         updateOwnLag();
+    }
+
+    /// Returns the longest recent lag of the leader's own disk. The last flush is not enough,
+    /// because equally slow disks are busy with their checkpoints at different times.
+    private long recentOwnLagMs() {
+        if (peakOwnLagMs == 0) {
+            return 0;
+        }
+        return Math.max(0, peakOwnLagMs - (context.nowMs() - lastFlushMs) / OWN_LAG_DECAY_FACTOR);
     }
 
     private void updateOwnLag() {
@@ -435,7 +455,7 @@ final class FollowerSessionManager {
         }
         boolean isFlushing = context.ends().durable() < context.ends().appended();
         long ownLagMs = isFlushing ? context.nowMs() - ownDisk.caughtUpMs() : 0;
-        return Math.max(maxMs, 3 * Math.max(ownLagMs, lastOwnLagMs));
+        return Math.max(maxMs, 3 * Math.max(ownLagMs, Math.max(lastOwnLagMs, recentOwnLagMs())));
     }
 
     private void updateLag(FollowerSession follower) {

@@ -424,6 +424,25 @@ class IsrProposalTrackerTest {
     }
 
     @Test
+    void oneFastFlushOfASlowLeaderDoesNotRemoveAnEquallySlowMember() {
+        image(1, ALL);
+        syncFollower(OTHER, 0);
+        syncFollower(3, 0);
+        leader.produce("slow", plain(2), Acks.ALL);
+        leader.tick(6_000);
+        leader.flush();
+        leader.produce("fast", plain(2), Acks.ALL);
+        leader.flush();
+        leader.ack(3, 7, 1, 4, 4);
+
+        leader.tick(6_000);
+        assertThat(proposals()).isEmpty();
+
+        leader.tick(4_000);
+        assertThat(proposal().isr()).containsExactly(member(NODE), member(3));
+    }
+
+    @Test
     void keepsMemberThatReceivesLargeBatchForThreeLagTimes() {
         allInSyncAndTwoRecords();
         leader.ack(3, 7, 1, 2, 2);
