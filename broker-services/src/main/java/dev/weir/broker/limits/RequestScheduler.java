@@ -7,12 +7,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.lang.management.ManagementFactory;
 import java.util.ArrayDeque;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Queue;
-import java.util.SequencedMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -28,8 +27,9 @@ import java.util.function.Supplier;
 ///
 /// 1. Once requests have used [#SLICE_NS], no further one starts until the loop has served its
 ///    other connections and timers. A request that has started is not interrupted.
-/// 2. Waiting requests are queued by owner, and the owners get one slice each in turn. The client
-///    ids of one address share its slice, and alternate within it.
+/// 2. The owners of waiting requests get equal CPU time ([FairRequestQueue]). An owner with small
+///    requests therefore waits for at most one large request of another, and not for one before
+///    each of its own.
 /// 3. While the node's partition events wait for longer than [#MAX_QUEUE_AGE_MS], each slice is
 ///    followed by a pause, which leaves the processors to the work that was already admitted. The
 ///    pause is finite, so a node with a hung disk still tells its clients where the leaders are.
@@ -55,6 +55,9 @@ public final class RequestScheduler {
     /// The duration from which a request counts as long.
     static final long LONG_REQUEST_NS = 250_000_000;
 
+    /// The CPU time below which a request is not long, however long the process was paused in it.
+    static final long MIN_LONG_REQUEST_CPU_NS = 2_000_000;
+
     /// How long a long request is remembered. An isolated one may have been caused by a pause of
     /// the process.
     static final long LONG_REQUEST_WINDOW_NS = 60_000_000_000L;
@@ -67,19 +70,14 @@ public final class RequestScheduler {
     private final Timer timer;
     private final LongSupplier queueAgeMs;
     private final LongSupplier nanoTime;
-
-    /// The waiting requests of each user or address, by client id.
-    private final SequencedMap<ResourceOwner, SequencedMap<String, Queue<Runnable>>> waiting =
-            new LinkedHashMap<>();
+    private final LongSupplier cpuTimeNs;
+    private final FairRequestQueue waiting = new FairRequestQueue(SLICE_NS);
 
     /// The waiting requests of the owners that are paused.
     private final Map<ResourceOwner, Queue<Runnable>> paused = new HashMap<>();
 
     /// Each owner's latest long request. The window holds only a few hundred.
     private final Map<ResourceOwner, LongRequest> longRequests = new HashMap<>();
-
-    /// The owner of the work in progress.
-    private @Nullable Supplier<ResourceOwner> running;
 
     /// The time that finished work has used of the current slice.
     private long usedNs;
@@ -90,7 +88,6 @@ public final class RequestScheduler {
     private boolean isTiming;
     private boolean isResuming;
     private boolean isSliceScheduled;
-    private @Nullable ResourceOwner lastServed;
 
     private record LongRequest(long durationNs, long endNs) {}
 
@@ -99,7 +96,10 @@ public final class RequestScheduler {
         void schedule(Runnable task, long delayNs);
     }
 
-    RequestScheduler(Timer timer, LongSupplier queueAgeMs, LongSupplier nanoTime) {
+    /// @param cpuTimeNs returns the CPU time of the calling thread
+    RequestScheduler(
+            Timer timer, LongSupplier queueAgeMs, LongSupplier nanoTime, LongSupplier cpuTimeNs) {
+        this.cpuTimeNs = cpuTimeNs;
         this.timer = timer;
         this.queueAgeMs = queueAgeMs;
         this.nanoTime = nanoTime;
@@ -119,7 +119,13 @@ public final class RequestScheduler {
                         LOG.debug("Not resuming requests because the node is shutting down", e);
                     }
                 };
-        loop.execute(() -> CURRENT.set(new RequestScheduler(timer, queueAgeMs, System::nanoTime)));
+        loop.execute(
+                () -> {
+                    LongSupplier cpuTimeNs =
+                            ManagementFactory.getThreadMXBean()::getCurrentThreadCpuTime;
+                    CURRENT.set(
+                            new RequestScheduler(timer, queueAgeMs, System::nanoTime, cpuTimeNs));
+                });
     }
 
     /// Returns whether a client's request may be read on this thread now.
@@ -151,47 +157,41 @@ public final class RequestScheduler {
         if (hasTime() && (isResuming || waiting.isEmpty())) {
             return true;
         }
-        queueOf(owner.get()).add(resume);
+        waiting.add(owner.get(), resume);
         return false;
     }
 
-    private Queue<Runnable> queueOf(ResourceOwner owner) {
-        return waiting.computeIfAbsent(owner.withoutClientId(), _ -> new LinkedHashMap<>())
-                .computeIfAbsent(owner.clientId(), _ -> new ArrayDeque<>());
-    }
-
-    /// Takes an owner's requests out of the rotation. The queue is empty if none was waiting.
-    private Queue<Runnable> removeQueueOf(ResourceOwner owner) {
-        var clients = waiting.get(owner.withoutClientId());
-        if (clients == null) {
-            return new ArrayDeque<>();
-        }
-        var requests = clients.remove(owner.clientId());
-        if (clients.isEmpty()) {
-            waiting.remove(owner.withoutClientId());
-        }
-        return requests == null ? new ArrayDeque<>() : requests;
-    }
-
-    void time(@Nullable Supplier<ResourceOwner> owner, Runnable work) {
+    void time(Supplier<ResourceOwner> owner, Runnable work) {
         if (isTiming) {
             work.run();
             return;
         }
         isTiming = true;
-        running = owner;
         startNs = nanoTime.getAsLong();
+        long startCpuNs = cpuTimeNs.getAsLong();
         try {
             work.run();
         } finally {
             isTiming = false;
-            long endNs = nanoTime.getAsLong();
-            usedNs += endNs - startNs;
-            if (endNs - startNs >= LONG_REQUEST_NS && running != null) {
-                onLongRequest(running.get(), new LongRequest(endNs - startNs, endNs));
+            charge(owner, cpuTimeNs.getAsLong() - startCpuNs);
+            if (!isResuming) {
+                scheduleSlice();
             }
-            running = null;
-            scheduleSlice();
+        }
+    }
+
+    /// Accounts for the work that has just ended. The slice counts elapsed time, for which other
+    /// connections have waited. The owner is judged by CPU time, because a pause of the whole
+    /// process can interrupt anybody's request.
+    private void charge(Supplier<ResourceOwner> owner, long cpuNs) {
+        long endNs = nanoTime.getAsLong();
+        long durationNs = endNs - startNs;
+        usedNs += durationNs;
+        if (isResuming || cpuNs >= SLICE_NS) {
+            waiting.charge(owner.get(), cpuNs);
+        }
+        if (durationNs >= LONG_REQUEST_NS && cpuNs >= MIN_LONG_REQUEST_CPU_NS) {
+            onLongRequest(owner.get(), new LongRequest(durationNs, endNs));
         }
     }
 
@@ -208,7 +208,7 @@ public final class RequestScheduler {
         if (previous == null || paused.containsKey(owner)) {
             return;
         }
-        var requests = removeQueueOf(owner);
+        var requests = new ArrayDeque<>(waiting.removeAll(owner));
         paused.put(owner, requests);
         long durationNs = Math.min(previous.durationNs, request.durationNs);
         timer.schedule(
@@ -218,10 +218,8 @@ public final class RequestScheduler {
 
     private void endPause(ResourceOwner owner, Queue<Runnable> requests) {
         paused.remove(owner);
-        if (!requests.isEmpty()) {
-            queueOf(owner).addAll(requests);
-            scheduleSlice();
-        }
+        requests.forEach(resume -> waiting.add(owner, resume));
+        scheduleSlice();
     }
 
     private boolean hasTime() {
@@ -237,38 +235,16 @@ public final class RequestScheduler {
     private void startSlice() {
         isSliceScheduled = false;
         usedNs = 0;
-        // The owner moves only now, so that it is behind those that have arrived since its slice.
-        var served = lastServed == null ? null : waiting.get(lastServed);
-        if (served != null) {
-            waiting.putLast(lastServed, served);
-        }
-        lastServed = null;
+        waiting.resetIfEmpty();
         isResuming = true;
         try {
-            time(null, this::resumeWaiting);
+            while (!waiting.isEmpty() && hasTime()) {
+                var request = waiting.removeNext();
+                time(request::owner, request.resume());
+            }
         } finally {
             isResuming = false;
-        }
-    }
-
-    private void resumeWaiting() {
-        while (!waiting.isEmpty()) {
-            var first = waiting.firstEntry();
-            lastServed = first.getKey();
-            var clients = first.getValue();
-            var client = clients.pollFirstEntry();
-            var resume = client.getValue().remove();
-            if (!client.getValue().isEmpty()) {
-                clients.putLast(client.getKey(), client.getValue());
-            } else if (clients.isEmpty()) {
-                waiting.remove(first.getKey());
-            }
-            var party = first.getKey();
-            running = () -> new ResourceOwner(party.kind(), party.name(), client.getKey());
-            resume.run();
-            if (!hasTime()) {
-                return;
-            }
+            scheduleSlice();
         }
     }
 }

@@ -10,14 +10,18 @@ import org.junit.jupiter.api.Test;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /// Tests the order in which [RequestScheduler] admits requests, with a manual clock and timer.
 class RequestSchedulerTest {
     private final ArrayDeque<Runnable> timers = new ArrayDeque<>();
     private final List<Long> pausesMs = new ArrayList<>();
     private final List<String> served = new ArrayList<>();
+    private final Map<ResourceOwner, Long> servedMs = new HashMap<>();
     private long nowNs;
+    private long pausedNs;
     private long queueAgeMs;
     private final RequestScheduler scheduler =
             new RequestScheduler(
@@ -26,7 +30,8 @@ class RequestSchedulerTest {
                         pausesMs.add(delayNs / 1_000_000);
                     },
                     () -> queueAgeMs,
-                    () -> nowNs);
+                    () -> nowNs,
+                    () -> nowNs - pausedNs);
 
     @Test
     void burstIsInterruptedAfterEachSlice() {
@@ -67,11 +72,67 @@ class RequestSchedulerTest {
             send("bob", 5);
         }
 
-        while (!timers.isEmpty()) {
+        runTimers();
+
+        assertThat(served).containsExactly("alice", "bob", "alice", "bob", "alice");
+    }
+
+    @Test
+    void ownerOfSmallRequestsWaitsForOnlyOneLargeRequest() {
+        for (int i = 0; i < 10; i++) {
+            send("tenant", 40);
+        }
+        for (int i = 0; i < 5; i++) {
+            sendDuringPause(ResourceOwner.user("alice"), 1, 90);
+        }
+
+        runTimers();
+
+        assertThat(served.subList(0, 7))
+                .containsExactly("tenant", "alice", "alice", "alice", "alice", "alice", "tenant");
+    }
+
+    @Test
+    void clientIdsOfOneAddressGetEqualCpuTime() {
+        var tenant = ResourceOwner.address("host", "tenant");
+        var alice = ResourceOwner.address("host", "alice");
+        for (int i = 0; i < 100; i++) {
+            send(tenant, 40);
+        }
+        for (int i = 0; i < 1_000; i++) {
+            send(alice, 1);
+        }
+
+        while (servedMs.getOrDefault(tenant, 0L) < 400) {
             timers.remove().run();
         }
 
-        assertThat(served).containsExactly("alice", "alice", "bob", "alice", "bob");
+        assertThat(servedMs.get(alice)).isBetween(360L, 400L);
+    }
+
+    @Test
+    void streamOfNewClientIdsDoesNotStarveAnOwnerInDebt() {
+        send(ResourceOwner.address("host", "large"), 40);
+        send(ResourceOwner.address("host", "large"), 40);
+
+        for (int i = 0; i < 20; i++) {
+            send(ResourceOwner.address("host", "id-" + i), 5);
+            timers.remove().run();
+        }
+
+        assertThat(servedMs).containsEntry(ResourceOwner.address("host", "large"), 80L);
+    }
+
+    @Test
+    void ownerIsNotPausedForPausesOfTheProcess() {
+        for (int i = 0; i < 3; i++) {
+            sendDuringPause(ResourceOwner.user("alice"), 1, 1_000);
+        }
+
+        runTimers();
+
+        assertThat(served).hasSize(3);
+        assertThat(pausesMs).containsOnly(0L);
     }
 
     @Test
@@ -122,7 +183,7 @@ class RequestSchedulerTest {
     void requestThatThrowsDoesNotStrandTheOthers() {
         send("alice", 5);
         scheduler.admitOrQueue(
-                () -> ResourceOwner.user("alice"),
+                () -> ResourceOwner.user("carol"),
                 () -> {
                     throw new IllegalStateException("injected");
                 });
@@ -147,7 +208,13 @@ class RequestSchedulerTest {
             timers.remove().run();
         }
 
-        assertThat(served).containsExactly("many", "many", "one", "many", "one");
+        assertThat(served).containsExactly("many", "one", "many", "one", "many");
+    }
+
+    private void runTimers() {
+        while (!timers.isEmpty()) {
+            timers.remove().run();
+        }
     }
 
     private void send(String user, long costMs) {
@@ -155,13 +222,20 @@ class RequestSchedulerTest {
     }
 
     private void send(ResourceOwner owner, long costMs) {
+        sendDuringPause(owner, costMs, 0);
+    }
+
+    /// Sends a request that a pause of the process interrupts.
+    private void sendDuringPause(ResourceOwner owner, long costMs, long pauseMs) {
         Runnable request =
                 () ->
                         scheduler.time(
                                 () -> owner,
                                 () -> {
                                     served.add(owner.name());
-                                    nowNs += costMs * 1_000_000;
+                                    servedMs.merge(owner, costMs, Long::sum);
+                                    nowNs += (costMs + pauseMs) * 1_000_000;
+                                    pausedNs += pauseMs * 1_000_000;
                                 });
         if (scheduler.admitOrQueue(() -> owner, request)) {
             request.run();
