@@ -196,6 +196,8 @@ public final class ClassicGroup {
         var session = sessions.find(identity.memberId());
         if (error.isEmpty() && session != null) {
             session.confirmJoin();
+            // The member's heartbeats wait behind the commit, however long its write takes.
+            session.suspendSessionTimeout();
             output.afterCommit(session::resetSessionTimeout);
         }
         return error;
@@ -410,16 +412,17 @@ public final class ClassicGroup {
         return Optional.empty();
     }
 
+    /// Removes a new member that cannot have received its join response, so that the group does not
+    /// wait for it. As in Kafka, any other member stays until its session expires, because it may
+    /// still work on its assignment and commit over its next connection.
     private void onConnectionClosed(long callId, long nowMs, ClassicGroupOutput output) {
         pendingIds.onConnectionClosed(callId);
         int before = sessions.size();
         for (var session : sessions.all()) {
-            boolean shouldRemove =
-                    session.hasUnconfirmedJoin(callId) && !session.member().isStatic();
-            if (session.onConnectionClosed(callId)) {
-                session.resetSessionTimeout(nowMs);
-            }
-            if (shouldRemove) {
+            var member = session.member();
+            if (session.hasUnconfirmedJoin(callId)
+                    && !member.isStatic()
+                    && member.generation() == 0) {
                 rebalance.remove(session, output);
             }
         }

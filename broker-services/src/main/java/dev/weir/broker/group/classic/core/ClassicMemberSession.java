@@ -100,21 +100,6 @@ final class ClassicMemberSession {
         return isSyncPending;
     }
 
-    /// Drops a request whose connection has closed.
-    ///
-    /// @return whether the member was waiting for the response to that request
-    boolean onConnectionClosed(long callId) {
-        boolean wasWaiting = joinCallId == callId || syncCallId == callId;
-        if (joinCallId == callId) {
-            joinCallId = NONE;
-        }
-        if (syncCallId == callId) {
-            syncCallId = NONE;
-            isSyncPending = true;
-        }
-        return wasWaiting;
-    }
-
     boolean isWaiting() {
         return joinCallId != NONE || syncCallId != NONE;
     }

@@ -139,6 +139,41 @@ class ClassicGroupTest {
     }
 
     @Test
+    void memberWithAnAssignmentCanCommitAfterTheConnectionOfItsJoinCloses() {
+        stabilizeTwoMembers();
+        fixture.closeConnection(fixture.join("m1"));
+
+        assertThat(fixture.commit("m1", 1)).isEmpty();
+        assertThat(rejoin(second).generation().members()).isEqualTo(2);
+        assertThat(rejoin(first).generation().number()).isEqualTo(2);
+    }
+
+    @Test
+    void memberThatCrashesDuringItsJoinIsRemovedWhenItsSessionExpires() {
+        stabilizeTwoMembers();
+        fixture.closeConnection(fixture.join("m1"));
+        fixture.sync(rejoin(second), Map.of());
+
+        fixture.advanceTime(ClassicGroupFixture.SESSION_MS);
+
+        assertThat(fixture.group.hasMember("m1")).isFalse();
+        assertThat(rejoin(second).generation().members()).isEqualTo(1);
+    }
+
+    @Test
+    void sessionDoesNotExpireWhileACommitIsWritten() {
+        stabilizeTwoMembers();
+        var identity = new ClassicRequest.MemberIdentity("m1", "", 1);
+        assertThat(fixture.group.validateCommit(identity, fixture)).isEmpty();
+
+        fixture.advanceTime(ClassicGroupFixture.SESSION_MS);
+        assertThat(fixture.group.hasMember("m1")).isTrue();
+
+        fixture.advanceTime(ClassicGroupFixture.SESSION_MS);
+        assertThat(fixture.group.hasMember("m1")).isFalse();
+    }
+
+    @Test
     void heartbeatSignalsRebalanceWhenMemberJoins() {
         stabilizeTwoMembers();
         long third = fixture.join("");
