@@ -138,18 +138,34 @@ public final class KafkaClusterView {
                 .toList();
     }
 
+    /// Removes the nodes that have begun a controlled shutdown, for a client that may send a
+    /// request to every listed broker. It would wait for such a node until its timeout. If no
+    /// broker would remain, all do, because clients treat an empty list as an error.
+    public List<Broker> withoutShutDown(List<Broker> brokers) {
+        var nodes = metadata.brokers();
+        var remaining =
+                brokers.stream().filter(each -> !hasShutDown(nodes.get(each.id()))).toList();
+        return remaining.isEmpty() ? brokers : remaining;
+    }
+
+    private boolean hasShutDown(@Nullable BrokerMetadata node) {
+        return node != null
+                && (node.isShuttingDown()
+                        || (node.isFenced() && recentlyFenced.hasShutDown(node.nodeId())));
+    }
+
     /// Returns the broker id that is advertised as the controller. Any node accepts controller
-    /// requests, so it is this node, unless it is decommissioned and hence missing from [#brokers].
+    /// requests, so it is this node, unless it is decommissioned or shutting down and hence may be
+    /// missing from the list of brokers.
     public int controllerId() {
         var self = metadata.brokers().get(nodeId);
-        boolean isListed = self != null && self.membership() != BrokerMembership.DECOMMISSIONED;
-        return advertisedId(
-                isListed
-                        ? nodeId
-                        : liveBrokers().stream()
-                                .map(BrokerMetadata::nodeId)
-                                .findFirst()
-                                .orElse(nodeId));
+        boolean isListed =
+                self != null
+                        && self.membership() != BrokerMembership.DECOMMISSIONED
+                        && !self.isShuttingDown();
+        return isListed
+                ? advertisedId(nodeId)
+                : withoutShutDown(brokers()).stream().map(Broker::id).findFirst().orElse(nodeId);
     }
 
     /// Returns the brokers that are neither fenced nor decommissioned, ordered by id.

@@ -7,8 +7,13 @@ import dev.weir.metadata.record.BrokerRegistration;
 /// A registered broker. As in Kafka, every caller may see the brokers.
 ///
 /// @param isFenced whether the broker has no live session
+/// @param isShuttingDown whether the broker has begun a controlled shutdown, from which on it
+///   accepts no new connections
 public record BrokerMetadata(
-        BrokerRegistration registration, boolean isFenced, BrokerMembership membership) {
+        BrokerRegistration registration,
+        boolean isFenced,
+        boolean isShuttingDown,
+        BrokerMembership membership) {
 
     public int nodeId() {
         return registration.nodeId();

@@ -138,7 +138,11 @@ public final class MetadataView {
             var membership = image.brokers().membership(broker.nodeId());
             brokers.put(
                     broker.nodeId(),
-                    new BrokerMetadata(broker.registration(), broker.isFenced(), membership));
+                    new BrokerMetadata(
+                            broker.registration(),
+                            broker.isFenced(),
+                            broker.isShuttingDown(),
+                            membership));
         }
         return brokers;
     }

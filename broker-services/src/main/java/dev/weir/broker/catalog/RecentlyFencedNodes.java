@@ -24,10 +24,12 @@ public final class RecentlyFencedNodes implements ImageListener {
     /// Kafka's default session timeout, less its heartbeat interval.
     static final long RETENTION_MS = 7_000;
 
+    private record Fencing(long timeMs, boolean isAfterShutdown) {}
+
     private final LongSupplier nowMs;
 
     @GuardedBy("this")
-    private final Map<Integer, Long> fencedAtMs = new HashMap<>();
+    private final Map<Integer, Fencing> fencings = new HashMap<>();
 
     @GuardedBy("this")
     private ClusterImage applied = ClusterImage.EMPTY;
@@ -39,12 +41,13 @@ public final class RecentlyFencedNodes implements ImageListener {
 
     @Override
     public synchronized void onSnapshot(ClusterImage image) {
-        fencedAtMs.values().removeIf(timeMs -> !isRecent(timeMs));
+        fencings.values().removeIf(fencing -> !isRecent(fencing));
         for (var broker : image.brokers().all()) {
             if (!broker.isFenced()) {
-                fencedAtMs.remove(broker.nodeId());
+                fencings.remove(broker.nodeId());
             } else if (wasRunning(broker.nodeId())) {
-                fencedAtMs.put(broker.nodeId(), nowMs.getAsLong());
+                fencings.put(
+                        broker.nodeId(), new Fencing(nowMs.getAsLong(), broker.isShuttingDown()));
             }
         }
         applied = image;
@@ -61,12 +64,19 @@ public final class RecentlyFencedNodes implements ImageListener {
     /// Returns whether a node that the caller sees as fenced was running within [#RETENTION_MS].
     /// The caller's image may be newer than the last one that was applied here.
     public synchronized boolean contains(int fencedNodeId) {
-        var timeMs = fencedAtMs.get(fencedNodeId);
-        return timeMs == null ? wasRunning(fencedNodeId) : isRecent(timeMs);
+        var fencing = fencings.get(fencedNodeId);
+        return fencing == null ? wasRunning(fencedNodeId) : isRecent(fencing);
     }
 
-    private boolean isRecent(long timeMs) {
-        return nowMs.getAsLong() - timeMs < RETENTION_MS;
+    /// Returns whether a node was fenced after a controlled shutdown within [#RETENTION_MS]. Unlike
+    /// the node's state in the image, this outlasts the registration of its next process.
+    public synchronized boolean hasShutDown(int nodeId) {
+        var fencing = fencings.get(nodeId);
+        return fencing != null && isRecent(fencing) && fencing.isAfterShutdown();
+    }
+
+    private boolean isRecent(Fencing fencing) {
+        return nowMs.getAsLong() - fencing.timeMs() < RETENTION_MS;
     }
 
     @GuardedBy("this")

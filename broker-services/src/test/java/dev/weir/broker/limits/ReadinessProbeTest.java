@@ -3,11 +3,9 @@ package dev.weir.broker.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.TestRegistrations;
 import dev.weir.broker.limits.NodeProbes.Probe;
-import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.BrokerRegistered;
-import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
@@ -33,20 +31,7 @@ class ReadinessProbeTest {
 
     @BeforeEach
     void register() {
-        var endpoint = new Endpoint("localhost", 9400);
-        var id = new UUID(1, 1);
-        apply(
-                new BrokerRegistered(
-                        new BrokerRegistration(
-                                1,
-                                id,
-                                1,
-                                endpoint,
-                                endpoint,
-                                Optional.empty(),
-                                List.of(id),
-                                1,
-                                1)));
+        apply(TestRegistrations.of(1));
         state.advance(NodeReadiness.Stage.READY);
     }
 

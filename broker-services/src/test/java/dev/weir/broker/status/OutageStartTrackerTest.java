@@ -3,10 +3,8 @@ package dev.weir.broker.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.metadata.common.Endpoint;
+import dev.weir.broker.TestRegistrations;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.record.BrokerRegistered;
-import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -16,7 +14,6 @@ import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -30,11 +27,12 @@ class OutageStartTrackerTest {
     void snapshotForgetsOnlyRemovedNodes() {
         var tracker = new OutageStartTracker();
         tracker.onSnapshot(ClusterImage.EMPTY);
-        tracker.onSnapshot(ClusterImage.EMPTY.with(List.of(fencedNode(1), fencedNode(2))));
+        tracker.onSnapshot(
+                ClusterImage.EMPTY.with(List.of(TestRegistrations.of(1), TestRegistrations.of(2))));
         assertThat(tracker.fencedSince(1)).isPresent();
         long sinceMs = tracker.fencedSince(2).orElseThrow();
 
-        tracker.onSnapshot(ClusterImage.EMPTY.with(List.of(fencedNode(2))));
+        tracker.onSnapshot(ClusterImage.EMPTY.with(List.of(TestRegistrations.of(2))));
 
         assertThat(tracker.fencedSince(1)).isEmpty();
         assertThat(tracker.fencedSince(2)).hasValue(sinceMs);
@@ -75,21 +73,5 @@ class OutageStartTrackerTest {
             records.add(new PartitionCreated(topicId, i, state));
         }
         return ClusterImage.EMPTY.with(records);
-    }
-
-    /// A node is fenced when it registers.
-    private static BrokerRegistered fencedNode(int node) {
-        var endpoint = new Endpoint("localhost", 9000);
-        return new BrokerRegistered(
-                new BrokerRegistration(
-                        node,
-                        new UUID(5, node),
-                        node,
-                        endpoint,
-                        endpoint,
-                        Optional.empty(),
-                        List.of(new UUID(0, node)),
-                        1,
-                        1));
     }
 }

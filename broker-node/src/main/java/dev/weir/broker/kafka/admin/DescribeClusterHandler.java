@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka.admin;
 
-import dev.weir.broker.catalog.BrokerMetadata;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
@@ -47,10 +46,12 @@ record DescribeClusterHandler(KafkaClusterView node)
             response.setClusterAuthorizedOperations(
                     AuthorizedOperations.ofCluster(node.metadata().view(call.caller())));
         }
-        node.brokers().forEach(broker -> response.brokers().add(describe(broker)));
+        node.withoutShutDown(node.brokers())
+                .forEach(broker -> response.brokers().add(describe(broker)));
         if (request.includeFencedBrokers() && !node.isGateway()) {
             node.metadata().brokers().values().stream()
-                    .filter(BrokerMetadata::isFenced)
+                    .filter(broker -> broker.isFenced() || broker.isShuttingDown())
+                    .filter(broker -> response.brokers().find(broker.nodeId()) == null)
                     .map(Broker::of)
                     .forEach(fenced -> response.brokers().add(describe(fenced).setIsFenced(true)));
         }

@@ -23,6 +23,7 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopi
 import org.apache.kafka.common.protocol.Errors;
 
 import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
 
 /// Handles `Metadata`: returns the brokers, and the leader, replicas and ISR of each partition of
@@ -108,7 +109,7 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
                 new MetadataResponseData()
                         .setClusterId(node.clusterId())
                         .setControllerId(node.controllerId());
-        for (var broker : node.brokersWithRecentlyFenced()) {
+        for (var broker : brokers(request)) {
             response.brokers()
                     .add(
                             new MetadataResponseBroker()
@@ -140,6 +141,15 @@ public final class MetadataHandler implements KafkaApiHandler<MetadataRequestDat
         }
         addAuthorizedOperations(request, response, view);
         call.respond(response);
+    }
+
+    /// A node that has shut down stays listed for producers and consumers, which name their topics
+    /// and may still regard it as their coordinator. Admin clients name no topic when they look up
+    /// the brokers.
+    private List<KafkaClusterView.Broker> brokers(MetadataRequestData request) {
+        var brokers = node.brokersWithRecentlyFenced();
+        boolean namesTopics = request.topics() != null && !request.topics().isEmpty();
+        return namesTopics ? brokers : node.withoutShutDown(brokers);
     }
 
     /// Adds the authorized operations that the request asks for (KIP-430). As in Kafka, they are
