@@ -109,6 +109,9 @@ public final class BrokerNode implements AutoCloseable {
     /// transfers.
     private static final long CONTROLLED_SHUTDOWN_GRACE_MS = 1_000;
 
+    private static final long LEADER_POLL_INTERVAL_MS = 5;
+    private static final int MAX_LEADER_POLLS = 200;
+
     private static final long AUDIT_FLUSH_TIMEOUT_MS = 500;
 
     private final BrokerConfig config;
@@ -766,10 +769,11 @@ public final class BrokerNode implements AutoCloseable {
         long waitMs = config.get(BrokerConfigKey.SHUTDOWN_DRAIN_MS);
         long startNs = System.nanoTime();
         try {
-            var _ =
+            int remaining =
                     required(membership)
                             .stop(waitMs)
                             .get(waitMs + CONTROLLED_SHUTDOWN_GRACE_MS, TimeUnit.MILLISECONDS);
+            awaitLeaderCount(remaining);
         } catch (TimeoutException | ExecutionException e) {
             LOG.warn("The controlled shutdown did not finish: {}", e.toString());
         } catch (InterruptedException e) {
@@ -779,7 +783,19 @@ public final class BrokerNode implements AutoCloseable {
                 "Waited {} ms for the controller to move leaderships; this node still leads {}"
                         + " partitions",
                 TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs),
-                directories().partitions().all().stream().filter(Partition::isLeader).count());
+                leaderCount());
+    }
+
+    /// Waits briefly for the replicas to process the change of leaders, so that their waiting
+    /// clients get an error that names the new leader before their connections close.
+    private void awaitLeaderCount(int count) throws InterruptedException {
+        for (int i = 0; i < MAX_LEADER_POLLS && leaderCount() > count; i++) {
+            Thread.sleep(LEADER_POLL_INTERVAL_MS);
+        }
+    }
+
+    private long leaderCount() {
+        return directories().partitions().all().stream().filter(Partition::isLeader).count();
     }
 
     private void closeAfterFailedStart() {

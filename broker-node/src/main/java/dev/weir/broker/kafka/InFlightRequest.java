@@ -413,6 +413,16 @@ final class InFlightRequest implements KafkaCall {
                 action);
     }
 
+    @Override
+    public boolean isStopping() {
+        return isStopping;
+    }
+
+    @Override
+    public void expectRetry() {
+        host.expectRetry();
+    }
+
     /// Tells the handler that the connection is closed. Event loop only.
     void notifyDisconnected() {
         responseMemory.close();

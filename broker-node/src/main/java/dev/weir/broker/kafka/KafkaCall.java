@@ -98,4 +98,14 @@ public interface KafkaCall {
     /// Registers an action to run if the connection starts to close before the response, so that a
     /// long-polling request can respond early. Runs it immediately if it is already closing.
     void onStopping(Runnable action);
+
+    /// Returns whether the connection closes after this request. Event loop only.
+    default boolean isStopping() {
+        return false;
+    }
+
+    /// Notes that the client may repeat this request on the same connection. If the node shuts down
+    /// within the next seconds, the connection stays open for one more request, for which
+    /// [#isStopping] is true. Must be called before the response is sent.
+    default void expectRetry() {}
 }

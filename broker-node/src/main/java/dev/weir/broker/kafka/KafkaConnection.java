@@ -64,6 +64,12 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
 
     private static final long TIMEOUT_CHECK_INTERVAL_MS = 10_000;
 
+    /// How long after [KafkaCall#expectRetry] a shutdown waits for the retry. @platformatic/kafka
+    /// pauses for a second, and for another if its Metadata request fails.
+    private static final long RETRY_WAIT_MS = 3_000;
+
+    private static final long NO_RETRY = Long.MIN_VALUE;
+
     private final KafkaListenerContext context;
     private final KafkaHandlerRegistry handlers;
     private volatile RequestContext caller;
@@ -101,6 +107,13 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     private boolean hasInputEnded;
     private boolean isProcessing;
     private boolean isStopping;
+
+    /// The monotonic time until which a shutdown waits for the next request, or [#NO_RETRY].
+    private volatile long retryDeadlineMs = NO_RETRY;
+
+    /// Whether the connection stops with its next request.
+    private boolean isAwaitingRetry;
+
     private boolean isOpen;
     private boolean isIdentified;
     private boolean isArrivalCheckScheduled;
@@ -434,6 +447,12 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         inFlight.add(call);
         inFlightBytes += call.sizeBytes();
         var slot = responses.add();
+        if (retryDeadlineMs != NO_RETRY) {
+            retryDeadlineMs = NO_RETRY;
+            if (isAwaitingRetry) {
+                stopNow();
+            }
+        }
         throttle.runTimed(call.clientId(), () -> call.start(slot));
     }
 
@@ -464,11 +483,31 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
 
     @Override
     public void stop() {
-        execute(this::stopNow);
+        execute(this::stopAfterRetry);
+    }
+
+    /// See [KafkaCall#expectRetry]. Thread-safe.
+    void expectRetry() {
+        retryDeadlineMs = StreamTimer.nowMs() + RETRY_WAIT_MS;
+    }
+
+    private void stopAfterRetry() {
+        long deadlineMs = retryDeadlineMs;
+        long nowMs = StreamTimer.nowMs();
+        if (isStopping || deadlineMs <= nowMs) {
+            stopNow();
+        } else {
+            isAwaitingRetry = true;
+            var _ =
+                    handlerContext()
+                            .executor()
+                            .schedule(this::stopNow, deadlineMs - nowMs, TimeUnit.MILLISECONDS);
+        }
     }
 
     private void stopNow() {
         isStopping = true;
+        isAwaitingRetry = false;
         Set.copyOf(inFlight).forEach(InFlightRequest::notifyStopping);
         closeIfDrained();
     }
@@ -497,10 +536,13 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         }
     }
 
-    /// Defers a close by gRPC's server until the pending responses have been sent.
+    /// Defers a close by gRPC's server until the pending responses have been sent, including that
+    /// to an expected retry.
     @Override
     public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
-        if (responses.size() == 0 || isStopping) {
+        if (isAwaitingRetry) {
+            promise.trySuccess();
+        } else if (responses.size() == 0 || isStopping) {
             var _ = ctx.close(promise);
         } else {
             promise.trySuccess();

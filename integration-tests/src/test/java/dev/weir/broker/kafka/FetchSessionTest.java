@@ -207,6 +207,18 @@ class FetchSessionTest {
                 .isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
     }
 
+    @Test
+    void answersARepeatedSessionEpochWithoutChangingTheSession() {
+        write(0, "second");
+        assertThat(partitions(next(List.of(at(0, 1)), 10_000))).hasSize(1);
+
+        var repeated = send(request(epoch - 1).setSessionId(session).setTopics(from(0, 0)));
+
+        assertThat(partitions(repeated)).isEmpty();
+        assertThat(repeated.sessionId()).isZero();
+        assertThat(next(List.of(at(0, 2)), 0).sessionId()).isEqualTo(session);
+    }
+
     private FetchResponseData next(List<FetchPartition> changes, int waitMs) {
         var request = request(epoch++).setSessionId(session).setMaxWaitMs(waitMs);
         if (!changes.isEmpty()) {

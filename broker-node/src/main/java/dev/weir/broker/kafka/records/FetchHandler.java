@@ -49,6 +49,10 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
 
     @Override
     public void handle(FetchRequestData request, KafkaCall call) {
+        if (call.isStopping()) {
+            respondEmpty(call);
+            return;
+        }
         int epoch = request.sessionEpoch();
         if (epoch != FetchSessionCache.INITIAL_EPOCH && epoch != FetchSessionCache.FINAL_EPOCH) {
             handleIncremental(request, call);
@@ -79,6 +83,10 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
             reject(call, Errors.FETCH_SESSION_ID_NOT_FOUND);
         } else if (slot.isById() != isById(call)) {
             reject(call, Errors.FETCH_SESSION_TOPIC_ID_ERROR);
+        } else if (sessions.isRepeated(slot, request.sessionEpoch())) {
+            // Two fetches of the client share the session. After an error, as in Kafka, the loser
+            // would collide again with every retry.
+            respondEmpty(call);
         } else if (!sessions.advance(slot, request.sessionEpoch())) {
             reject(call, Errors.INVALID_FETCH_SESSION_EPOCH);
         } else {
@@ -96,6 +104,12 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
 
     private static boolean isById(KafkaCall call) {
         return call.version() >= BY_ID_VERSION;
+    }
+
+    /// Responds without partitions and without a session, which makes the client build a full fetch
+    /// from its current metadata. After an error, some clients repeat the same request instead.
+    private static void respondEmpty(KafkaCall call) {
+        call.respond(new FetchResponseData());
     }
 
     private static void reject(KafkaCall call, Errors error) {

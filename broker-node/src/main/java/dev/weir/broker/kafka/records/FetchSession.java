@@ -334,6 +334,13 @@ final class FetchSession {
         }
         current = null;
         inFlight.transitionTo(Stage.COMPLETED);
+        if (partitions.size() > 1
+                && !inFlight.call().caller().isForwarded()
+                && inFlight.reportsLeaderChange()) {
+            // If the partitions now have different leaders, @platformatic/kafka repeats the fetch
+            // at this node, and its consumer stops unless it gets a response.
+            inFlight.call().expectRetry();
+        }
         inFlight.respond();
         context.meters.fetched(inFlight.sentBytes());
         if (!isCached) {

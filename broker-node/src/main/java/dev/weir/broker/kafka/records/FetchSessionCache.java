@@ -45,7 +45,7 @@ final class FetchSessionCache {
     @GuardedBy("this")
     private final FairShare sessions;
 
-    /// A cached session with its id and next expected epoch.
+    /// A cached session with its id and the epoch of its last request.
     static final class Entry {
 
         private final int id;
@@ -53,7 +53,7 @@ final class FetchSessionCache {
         private final Principal principal;
         private final ResourceOwner owner;
         private final boolean isById;
-        private int nextEpoch = 1;
+        private int lastEpoch = INITIAL_EPOCH;
         private long lastUsedMs;
         private int partitions;
 
@@ -148,12 +148,17 @@ final class FetchSessionCache {
     ///
     /// @return `false` if `epoch` is not the expected one
     synchronized boolean advance(Entry entry, int epoch) {
-        if (epoch != entry.nextEpoch) {
+        if (epoch != (entry.lastEpoch == Integer.MAX_VALUE ? 1 : entry.lastEpoch + 1)) {
             return false;
         }
-        entry.nextEpoch = epoch == Integer.MAX_VALUE ? 1 : epoch + 1;
+        entry.lastEpoch = epoch;
         entry.lastUsedMs = clock.getAsLong();
         return true;
+    }
+
+    /// Returns whether `epoch` is that of the session's last request.
+    synchronized boolean isRepeated(Entry entry, int epoch) {
+        return epoch == entry.lastEpoch;
     }
 
     /// Counts the partitions of a session before a fetch that may add some, and closes the session

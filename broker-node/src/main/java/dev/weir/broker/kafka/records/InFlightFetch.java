@@ -11,6 +11,7 @@ import dev.weir.replica.core.IsolationLevel;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
@@ -220,6 +221,18 @@ final class InFlightFetch {
             }
         }
         return mustRespond || bytes >= minBytes || isMemoryFull();
+    }
+
+    /// Returns whether the response refuses a partition because its leader has changed.
+    boolean reportsLeaderChange() {
+        for (var partition : touched) {
+            short error = partition.responseData().errorCode();
+            if (error == Errors.NOT_LEADER_OR_FOLLOWER.code()
+                    || error == Errors.FENCED_LEADER_EPOCH.code()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /// Returns the size of the records in the response. Valid after [#respond].
