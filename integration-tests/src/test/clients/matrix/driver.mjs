@@ -36,14 +36,15 @@ class Instance {
 }
 
 class KafkaJs extends Instance {
-  async open(role, topic, groupId, transactionalId, metadataAgeMs) {
+  async open(role, topic, groupId, transactionalId, metadataAgeMs, sessionTimeoutMs) {
+    const sessionTimeout = Number(sessionTimeoutMs);
     Object.assign(this, { topic, groupId });
     const retry = { retries, maxRetryTime: 2000 };
     const logCreator = () => (entry) => console.error(topic, JSON.stringify(entry.log));
     const kafka = new lib.Kafka({ brokers, clientId: topic, connectionTimeout: 10000, retry, logCreator });
     const common = { metadataMaxAge: Number(metadataAgeMs), retry };
     if (role === "CONSUMER") {
-      this.consumer = kafka.consumer({ ...common, groupId, sessionTimeout: 10000, maxWaitTimeInMs: 500 });
+      this.consumer = kafka.consumer({ ...common, groupId, sessionTimeout, maxWaitTimeInMs: 500 });
       this.consumer.on(this.consumer.events.CRASH, ({ payload }) => {
         if (!payload.restart) this.crash = payload.error;
       });
@@ -80,12 +81,16 @@ class KafkaJs extends Instance {
 }
 
 class Platformatic extends Instance {
-  async open(role, topic, groupId, transactionalId, metadataAgeMs) {
+  async open(role, topic, groupId, transactionalId, metadataAgeMs, sessionTimeoutMs) {
+    const sessionTimeout = Number(sessionTimeoutMs);
     Object.assign(this, { topic, groupId });
     // "timeout" is also the transaction timeout.
     const common = { bootstrapBrokers: brokers, clientId: topic, retries, timeout: 60000 };
     common.metadataMaxAge = Math.min(Number(metadataAgeMs), lib.defaultBaseOptions.metadataMaxAge);
-    this.consumer = new lib.Consumer({ ...common, groupId, sessionTimeout: 10000, maxWaitTime: 500 });
+    this.consumer = new lib.Consumer({ ...common, groupId, sessionTimeout, maxWaitTime: 500 });
+    this.consumer.on("client:performWithRetry:failed", (operation, _, errors) =>
+      console.error(new Date(), topic, operation, "failed:", errors.map(describe)),
+    );
     if (role === "CONSUMER") {
       const options = { topics: [topic], mode: "committed", fallbackMode: "earliest", autocommit: false };
       const stream = await this.consumer.consume(options);

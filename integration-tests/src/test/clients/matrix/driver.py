@@ -14,13 +14,13 @@ class Librdkafka:
     def version(self):
         return [lib.libversion()[0]]
 
-    def open(self, role, topic, group, transactional_id, metadata_age_ms):
+    def open(self, role, topic, group, transactional_id, metadata_age_ms, session_timeout_ms):
         self.topic = topic
         config = {"bootstrap.servers": BOOTSTRAP, "client.id": topic, "reconnect.backoff.max.ms": 500,
                   "topic.metadata.refresh.interval.ms": metadata_age_ms}
         if role == "CONSUMER":
             self.consumer = lib.Consumer({**config, "group.id": group, "auto.offset.reset": "earliest",
-                                          "enable.auto.commit": False, "session.timeout.ms": 10000})
+                                          "enable.auto.commit": False, "session.timeout.ms": session_timeout_ms})
             self.consumer.subscribe([topic])
         elif role == "TRANSACTIONAL":
             self.group = lib.Consumer({"group.id": group}).consumer_group_metadata()
@@ -63,12 +63,12 @@ class Librdkafka:
                 raise lib.KafkaException(partition.error)
 
 
-def settings(role, topic, group, transactional_id, metadata_age_ms):
+def settings(role, topic, group, transactional_id, metadata_age_ms, session_timeout_ms):
     """Returns the constructor arguments, which kafka-python and aiokafka share."""
     common = dict(bootstrap_servers=BOOTSTRAP.split(","), client_id=topic, metadata_max_age_ms=int(metadata_age_ms))
     if role == "CONSUMER":
         return dict(common, group_id=group, auto_offset_reset="earliest", enable_auto_commit=False,
-                    isolation_level="read_committed", session_timeout_ms=10000)
+                    isolation_level="read_committed", session_timeout_ms=int(session_timeout_ms))
     return dict(common, acks="all", enable_idempotence=role != "PLAIN",
                 transactional_id=transactional_id if role == "TRANSACTIONAL" else None)
 

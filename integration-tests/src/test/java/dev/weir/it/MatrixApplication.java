@@ -17,6 +17,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
+import org.awaitility.core.ConditionTimeoutException;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,6 +55,13 @@ final class MatrixApplication implements AutoCloseable {
 
     private static final Duration SHORT_METADATA_AGE = Duration.ofSeconds(2);
     private static final Duration USUAL_METADATA_AGE = Duration.ofMinutes(5);
+
+    /// Lets a consumer that loses its member id replace the old member within [#STALL_TIMEOUT].
+    private static final Duration SHORT_SESSION_TIMEOUT = Duration.ofSeconds(10);
+
+    /// Kafka's default, for the event that interrupts heartbeats while the machine is busiest.
+    private static final Duration USUAL_SESSION_TIMEOUT = Duration.ofSeconds(45);
+
     private static final int ROUNDS_AFTER_EVENT = 2;
 
     /// Keeps a consumer's position beyond the end of a re-created topic. Otherwise, most consumers
@@ -98,11 +106,19 @@ final class MatrixApplication implements AutoCloseable {
             feed(INITIAL_RECORDS, Status.ACKNOWLEDGED);
         }
         var age = cell.event().changesTopic() ? SHORT_METADATA_AGE : USUAL_METADATA_AGE;
+        var session =
+                cell.event() == Event.RECONNECT ? USUAL_SESSION_TIMEOUT : SHORT_SESSION_TIMEOUT;
         deadlineNs = System.nanoTime() + START_TIMEOUT.toNanos();
         try {
             call(
-                    "open %s %s %s %s %d"
-                            .formatted(cell.role(), topic, group, transactionalId, age.toMillis()));
+                    "open %s %s %s %s %d %d"
+                            .formatted(
+                                    cell.role(),
+                                    topic,
+                                    group,
+                                    transactionalId,
+                                    age.toMillis(),
+                                    session.toMillis()));
             completeRound(START_TIMEOUT);
         } catch (ClientError | TimeoutException e) {
             throw new AssertionError(
@@ -323,13 +339,14 @@ final class MatrixApplication implements AutoCloseable {
     }
 
     private Optional<String> awaitNoViolation(boolean hasStopped) throws Exception {
-        var violation = findViolation(hasStopped);
-        long startNs = System.nanoTime();
-        while (violation.isPresent() && System.nanoTime() - startNs < MARKER_TIMEOUT.toNanos()) {
-            Thread.sleep(Duration.ofSeconds(1));
-            violation = findViolation(hasStopped);
+        try {
+            return Await.await("all checks pass")
+                    .atMost(MARKER_TIMEOUT)
+                    .pollInterval(Duration.ofSeconds(1))
+                    .until(() -> findViolation(hasStopped), Optional::isEmpty);
+        } catch (ConditionTimeoutException _) {
+            return findViolation(hasStopped);
         }
-        return violation;
     }
 
     private Optional<String> findViolation(boolean hasStopped) throws Exception {

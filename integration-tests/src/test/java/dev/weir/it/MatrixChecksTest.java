@@ -56,6 +56,21 @@ class MatrixChecksTest {
         assertThat(cell.failsOnlyOnWeir(results(weir), results(kafka))).isEqualTo(fails);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "platformatic, STOPS, poll: Cannot find broker with node id 2, false",
+        "platformatic, STOPS, poll: The fetch session epoch is invalid, true",
+        "platformatic, WRONG_DATA, poll: Cannot find broker with node id 2, true",
+        "librdkafka, STOPS, poll: Cannot find broker with node id 2, true"
+    })
+    void acceptsOnlyTheStopThatIsKnownFromKafka(
+            String client, Outcome outcome, String detail, boolean fails) {
+        var cell = new MatrixCell(Event.ROLLING_RESTART, client, Role.CONSUMER);
+
+        assertThat(cell.failsOnlyOnWeir(List.of(new Result(outcome, detail)), results("OK")))
+                .isEqualTo(fails);
+    }
+
     private static List<Result> results(String outcomes) {
         return Stream.of(outcomes.split(" "))
                 .map(name -> new Result(Outcome.valueOf(name), ""))

@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 /// error MESSAGE`. Instances run concurrently, with one command each. The commands are:
 ///
 /// - `version` returns the library's version.
-/// - `open ROLE TOPIC GROUP TRANSACTIONAL_ID METADATA_AGE_MS` creates the client, whose client id
-///   is the topic.
+/// - `open ROLE TOPIC GROUP TRANSACTIONAL_ID METADATA_AGE_MS SESSION_TIMEOUT_MS` creates the
+///   client, whose client id is the topic.
 /// - `send PARTITION VALUE` writes a record, and waits for its acknowledgement.
 /// - `begin`, `commit` and `abort` control a transaction.
 /// - `offset OFFSET` adds the group's offset for partition 0 to the transaction.

@@ -54,7 +54,7 @@ final class MatrixJavaDriver {
         try {
             switch (words[1]) {
                 case "version" -> response.add(AppInfoParser.getVersion());
-                case "open" -> open(words[2], words[3], words[4], words[5], words[6]);
+                case "open" -> open(words[2], words[3], words[4], words[5], words[6], words[7]);
                 case "send" ->
                         producer.send(
                                         new ProducerRecord<>(
@@ -84,7 +84,12 @@ final class MatrixJavaDriver {
     }
 
     private void open(
-            String role, String topic, String group, String transactionalId, String metadataAgeMs) {
+            String role,
+            String topic,
+            String group,
+            String transactionalId,
+            String metadataAgeMs,
+            String sessionTimeoutMs) {
         this.topic = topic;
         this.group = group;
         var config = new HashMap<String, Object>();
@@ -98,7 +103,7 @@ final class MatrixJavaDriver {
             config.put("enable.auto.commit", false);
             config.put("isolation.level", "read_committed");
             if (groupProtocol.equals("classic")) {
-                config.put("session.timeout.ms", 10_000);
+                config.put("session.timeout.ms", sessionTimeoutMs);
             }
             consumer =
                     new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
