@@ -29,6 +29,11 @@ record ExceptionCheckingShard<
     }
 
     @Override
+    public void onEventWhileLoading(E event, ClusterImage image, CoordinatorTimestamp time) {
+        run(() -> shard.onEventWhileLoading(event, image, time));
+    }
+
+    @Override
     public boolean isDisconnect(E event) {
         return shard.isDisconnect(event);
     }

@@ -239,8 +239,12 @@ final class TransactionInvariantChecker {
     }
 
     /// Checks that no offset is still pending when its commit is acknowledged, because the
-    /// transaction coordinator may then forget the outcome.
+    /// transaction coordinator may then forget the outcome. It keeps it after a provisional
+    /// acknowledgement.
     void onGroupsAcknowledge(TransactionMessage.Acknowledgement message) {
+        if (message.isProvisional()) {
+            return;
+        }
         int leaderEpoch = simulation.controller().state(message.participant()).leaderEpoch();
         for (var transaction : offsets.pendingTransactions().toList()) {
             var state = history(transaction.transactionalId).state;

@@ -97,7 +97,13 @@ public final class CoordinatorRuntime<
             long callId,
             E event,
             CoordinatorListener<F> listener) {
-        environment.execute(() -> submitOrReject(partitionOf, callId, event, listener));
+        environment.execute(
+                () -> {
+                    if (!trySubmit(partitionOf, callId, event, listener)) {
+                        find(partitionOf).ifPresent(shard -> shard.onEventWhileLoading(event));
+                        listener.onNotAccepted();
+                    }
+                });
     }
 
     /// Like [#submit], for a stream of a client. The event waits for its owner's turn.
@@ -107,7 +113,13 @@ public final class CoordinatorRuntime<
             long callId,
             E event,
             CoordinatorListener<F> listener) {
-        environment.execute(owner, () -> submitOrReject(partitionOf, callId, event, listener));
+        environment.execute(
+                owner,
+                () -> {
+                    if (!trySubmit(partitionOf, callId, event, listener)) {
+                        listener.onNotAccepted();
+                    }
+                });
     }
 
     /// Like [#submitInTurn], for a call. If this node is about to become the coordinator, the call
@@ -141,14 +153,9 @@ public final class CoordinatorRuntime<
                 });
     }
 
-    private void submitOrReject(
-            Function<TopicImage, TopicIdPartition> partitionOf,
-            long callId,
-            E event,
-            CoordinatorListener<F> listener) {
-        if (!trySubmit(partitionOf, callId, event, listener)) {
-            listener.onNotAccepted();
-        }
+    private Optional<ShardRuntime<S, E, F, R>> find(
+            Function<TopicImage, TopicIdPartition> partitionOf) {
+        return definition.topic().find(environment.image()).map(partitionOf).map(shards::get);
     }
 
     /// Submits an event if its shard is active.
@@ -157,8 +164,7 @@ public final class CoordinatorRuntime<
             long callId,
             E event,
             CoordinatorListener<F> listener) {
-        var topic = definition.topic().find(environment.image());
-        var shard = topic.map(partitionOf).map(shards::get).orElse(null);
+        var shard = find(partitionOf).orElse(null);
         if (shard != null) {
             // Apply the latest image first, so that a topic that this node already knows is not
             // mistaken for a deleted one.

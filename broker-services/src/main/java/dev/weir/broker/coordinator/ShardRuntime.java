@@ -136,6 +136,15 @@ final class ShardRuntime<
         requestTick.run();
     }
 
+    /// Shows the event of a node to a shard that is not active, unless it is closed.
+    void onEventWhileLoading(E event) {
+        runUnlessClosed(
+                () -> {
+                    shard.onEventWhileLoading(event, environment.image(), environment.now());
+                    shard.takeImmediateEffects().forEach(this::deliver);
+                });
+    }
+
     void tick() {
         if (isActive()) {
             decide(shard::tick);

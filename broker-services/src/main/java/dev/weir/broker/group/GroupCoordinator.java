@@ -165,7 +165,7 @@ public final class GroupCoordinator implements AutoCloseable {
     }
 
     /// Passes a transaction coordinator's message to the shard of its participant, a partition of
-    /// [#OFFSETS_TOPIC]. It is dropped unless this node has loaded that shard.
+    /// [#OFFSETS_TOPIC]. It is dropped unless this node leads that partition.
     public void onTransactionMessage(TransactionMessage.ToParticipant message) {
         runtime.submit(
                 _ -> message.participant(),

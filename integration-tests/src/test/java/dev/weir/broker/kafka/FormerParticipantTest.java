@@ -9,7 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.group.GroupCoordinator;
+import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
+import dev.weir.log.sim.DiskFault;
+import dev.weir.log.sim.SimulatedDisk;
 
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -26,19 +29,21 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /// Tests that an application can restart while a participant of its earlier transactions cannot
-/// commit. Only that participant has replicas on nodes 4 and 5.
+/// commit. Only that participant has replicas on nodes above 3.
 @Tag("long")
 @Timeout(120)
 class FormerParticipantTest {
 
+    private final List<SimulatedDisk> disks = Stream.generate(SimulatedDisk::new).limit(6).toList();
     private TestCluster cluster;
     private WeirClient client;
 
     @BeforeEach
     void start(@TempDir Path directory) {
-        cluster = TestCluster.ofThree(directory);
+        cluster = TestCluster.builder(directory).nodes(3).disks(id -> disks.get(id - 1)).start();
         client = WeirClient.connect(bootstrap());
         cluster.createTopic("main", 1);
         cluster.createTopic("rare", 1);
@@ -73,6 +78,56 @@ class FormerParticipantTest {
     }
 
     @Test
+    void restartsWhileAGroupCoordinatorCannotLoad() {
+        try (var producer = producer("app");
+                var other = producer("other")) {
+            beginWithOffset(other);
+            var topic = GroupCoordinator.OFFSETS_TOPIC;
+            int partition = CoordinatorTopic.partitionOf("group", topic.partitionCount());
+            moveToNewNodes(topic.name(), partition, List.of(4, 5, 6));
+            beginWithOffset(producer);
+            producer.commitTransaction();
+            commit(producer, "main", "a");
+            awaitAcknowledgements();
+
+            leaveUncommittedRecordsToANewLeader(topic.name(), partition, other::abortTransaction);
+
+            checkRestartAfterACommit(producer);
+        }
+    }
+
+    @Test
+    void restartsWhileANewLeaderCannotTellWhoseMarkerIsUncommitted() {
+        try (var producer = producer("app");
+                var other = producer("other")) {
+            moveToNewNodes("rare", 0, List.of(4, 5));
+            other.beginTransaction();
+            var _ = other.send(new ProducerRecord<>("rare", "open"));
+            other.flush();
+            commit(producer, "rare", "once");
+            commit(producer, "main", "a");
+            awaitAcknowledgements();
+
+            leaveUncommittedRecordsToANewLeader("rare", 0, other::abortTransaction);
+
+            checkRestartAfterACommit(producer);
+        }
+    }
+
+    /// Leaves node 4 as the only replica, in a new leader epoch, with records that `write` causes
+    /// above its high watermark.
+    private void leaveUncommittedRecordsToANewLeader(String topic, int partition, Runnable write) {
+        var followers = cluster.runningIds().stream().filter(id -> id > 4).toList();
+        followers.forEach(id -> disks.get(id - 1).inject(_ -> new DiskFault.IoError()));
+        write.run();
+        await().until(() -> describe(topic, partition).isr().equals(List.of(4)));
+        followers.forEach(cluster::stop);
+        cluster.stop(4);
+        cluster.start(4);
+        await().until(() -> describe(topic, partition).leader().isPresent());
+    }
+
+    @Test
     void restartsWhileARestartedLeaderIsAloneWithAnElr() {
         try (var producer = producer("app")) {
             moveToNewNodes("rare", 0, List.of(4, 5));
@@ -83,17 +138,14 @@ class FormerParticipantTest {
             cluster.stop(5);
             cluster.stop(4);
             cluster.start(4);
-            await().until(
-                            () ->
-                                    client.admin()
-                                            .describeTopic("rare")
-                                            .partitions()
-                                            .getFirst()
-                                            .leader()
-                                            .isPresent());
+            await().until(() -> describe("rare", 0).leader().isPresent());
 
             checkRestartAfterACommit(producer);
         }
+    }
+
+    private TopicDescription.Partition describe(String topic, int partition) {
+        return client.admin().describeTopic(topic).partitions().get(partition);
     }
 
     private void checkRestartAfterACommit(KafkaProducer<String, String> producer) {
@@ -117,8 +169,7 @@ class FormerParticipantTest {
     }
 
     private void moveToNewNodes(String topic, int partition, List<Integer> replicas) {
-        cluster.startObserver(4);
-        cluster.startObserver(5);
+        replicas.stream().filter(id -> id > 3).forEach(cluster::startObserver);
         var reassignments = client.admin().reassignments();
         var _ =
                 reassignments.reassign(

@@ -103,7 +103,7 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
         batchEndOffset = 0;
         markerEndOffset = 0;
         rejectWaiting(rejection);
-        markers.clear();
+        markers.onAppendRejected();
         recover();
     }
 
@@ -118,14 +118,18 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     }
 
     void onMessage(TransactionMessage.ToParticipant message) {
-        // A marker could not be committed now, and would keep an ELR member with a longer log from
-        // taking over. The messages are repeated.
-        if (context.nowMs() < backoffEndMs
-                || (context.committed().isLeaderAloneWithElr() && mayConcernRecords(message))) {
+        if (context.nowMs() < backoffEndMs) {
             return;
         }
-        participant.onMessage(message, context.nowMs());
-        isRecovering = isRecovering && participant.isRecovering();
+        // A marker could not be committed now, and would keep an ELR member with a longer log from
+        // taking over. The messages are repeated.
+        if (!context.committed().isLeaderAloneWithElr() || !mayConcernRecords(message)) {
+            participant.onMessage(message, context.nowMs());
+            isRecovering = isRecovering && participant.isRecovering();
+        } else if (message instanceof TransactionMessage.Outcomes outcomes
+                && !context.comparisonWindow().isOpen()) {
+            participant.postpone(outcomes, context.nowMs()).ifPresent(this::sendProvisionally);
+        }
     }
 
     /// Returns `false` for the outcomes of a producer that has nothing open here, once the ELR has
@@ -238,10 +242,28 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
         var message = mayHaveLostRecords() ? acknowledgement.asProvisional() : acknowledgement;
         if (runs.stream().noneMatch(run -> markers.mayContain(run.producerId()))) {
             context.emit(new ReplicaEffect.SendToCoordinator(message));
-        } else if (acknowledgements.size() < MAX_PENDING_ACKNOWLEDGEMENTS) {
+            return;
+        }
+        if (runs.stream()
+                .allMatch(run -> markers.lastOffset(run.producerId()) < recoveryEndOffset)) {
+            // The markers are those of earlier leaders, or end transactions that they left open.
+            sendProvisionally(acknowledgement);
+        }
+        if (acknowledgements.size() < MAX_PENDING_ACKNOWLEDGEMENTS) {
             acknowledgements.putIfAbsent(
                     new AcknowledgementKey(message.producerId(), message.sequence()),
                     new PendingAcknowledgement(message, context.ends().assigned()));
+        }
+    }
+
+    /// Lets an initialization complete as if the partition had no leader. This leader must be
+    /// unable to report a last stable offset until the acknowledged transactions have ended.
+    ///
+    /// With enough replicas the wait is short, and lets the previous leader learn of the election.
+    private void sendProvisionally(TransactionMessage.Acknowledgement acknowledgement) {
+        var committed = context.committed();
+        if (committed.isr().size() < committed.minIsr(context.config())) {
+            context.emit(new ReplicaEffect.SendToCoordinator(acknowledgement.asProvisional()));
         }
     }
 }

@@ -262,7 +262,8 @@ final class ProducerParticipation<W> {
         }
     }
 
-    private void discardGrant(long nowMs) {
+    /// Also ignores the responses to all earlier queries.
+    void discardGrant(long nowMs) {
         grant = null;
         registration = registrations.get();
         nextQueryMs = nowMs;

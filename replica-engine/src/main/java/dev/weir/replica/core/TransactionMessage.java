@@ -93,8 +93,9 @@ public sealed interface TransactionMessage {
     /// @param registration higher than every registration that this leader has used so far
     /// @param isReleased whether the participant has discarded all its registrations for the
     ///   producer, and so needs no further outcomes
-    /// @param isProvisional whether this holds only for the sender's log, which may lack committed
-    ///   records. An initialization may complete, but the next leader still needs the outcomes
+    /// @param isProvisional whether this holds only for what the sender shows to readers, because
+    ///   its log may lack committed records or cannot commit. An initialization may complete, but
+    ///   the outcomes are still needed
     record Acknowledgement(
             TopicIdPartition participant,
             long producerId,

@@ -133,15 +133,38 @@ public final class TransactionParticipant<W> {
                 }
             }
         }
-        host.sendWhenCommitted(
-                new TransactionMessage.Acknowledgement(
-                        partition,
-                        outcomes.producerId(),
-                        outcomes.runs().getLast().sequence(),
-                        nextRegistration(),
-                        find(outcomes.producerId()) == null,
-                        false),
-                outcomes.runs());
+        host.sendWhenCommitted(acknowledgement(outcomes), outcomes.runs());
+    }
+
+    /// Handles outcomes that the host cannot store now. No transaction ends.
+    ///
+    /// @return a provisional acknowledgement if all active producers of the outcomes are
+    ///   [recovering][#isRecovering(long)]. They remain so until a later query is answered
+    public Optional<TransactionMessage.Acknowledgement> postpone(
+            TransactionMessage.Outcomes outcomes, long timeMs) {
+        nowMs = timeMs;
+        for (var run : outcomes.runs()) {
+            var producer = active.get(run.producerId());
+            if (producer != null) {
+                if (!producer.isRecovering()) {
+                    return Optional.empty();
+                }
+                // A grant that is older than the outcome may still be on its way.
+                producer.discardGrant(nowMs);
+            }
+        }
+        return Optional.of(acknowledgement(outcomes).asProvisional());
+    }
+
+    private TransactionMessage.Acknowledgement acknowledgement(
+            TransactionMessage.Outcomes outcomes) {
+        return new TransactionMessage.Acknowledgement(
+                partition,
+                outcomes.producerId(),
+                outcomes.runs().getLast().sequence(),
+                nextRegistration(),
+                find(outcomes.producerId()) == null,
+                false);
     }
 
     /// Asks the coordinator to abort a producer's open transaction, unless it is already decided.

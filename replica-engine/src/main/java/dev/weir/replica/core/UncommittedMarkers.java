@@ -16,7 +16,7 @@ final class UncommittedMarkers {
     private final SequencedMap<Long, Long> offsets = new LinkedHashMap<>();
 
     /// The exclusive end of the part of the log whose markers are not tracked.
-    private long untrackedEndOffset;
+    private final long untrackedEndOffset;
 
     /// Must be called before the leader writes its first marker.
     UncommittedMarkers(ReplicaContext context) {
@@ -36,16 +36,23 @@ final class UncommittedMarkers {
         offsets.putLast(producerId, offset);
     }
 
-    /// Forgets the tracked markers, because some of them may not have been appended.
-    void clear() {
-        offsets.clear();
-        untrackedEndOffset = context.ends().appended();
+    /// Moves the markers that were not appended to the last offset of the log. Each may have
+    /// replaced the entry of an earlier marker that is not committed yet.
+    void onAppendRejected() {
+        long lastOffset = context.ends().appended() - 1;
+        offsets.replaceAll((_, offset) -> Math.min(offset, lastOffset));
+    }
+
+    /// Returns an upper bound for the offset of the last marker that this leader has written for
+    /// the producer. It may be -1 if that marker is committed.
+    long lastOffset(long producerId) {
+        return offsets.getOrDefault(producerId, -1L);
     }
 
     /// Returns `false` if all markers of the producer are known to be committed.
     boolean mayContain(long producerId) {
         long highWatermark = context.highWatermark().offset();
-        if (offsets.getOrDefault(producerId, -1L) >= highWatermark) {
+        if (lastOffset(producerId) >= highWatermark) {
             return true;
         }
         if (untrackedEndOffset <= highWatermark) {

@@ -19,6 +19,9 @@ import java.util.OptionalLong;
 class PartitionTransactionsTest {
 
     private static final long PID = 7;
+    private static final PartitionConfig MIN_ISR_2 =
+            new PartitionConfig(
+                    Durability.FSYNC, 2, PartitionConfig.DEFAULT_TIMESTAMP_AFTER_MAX_MS);
 
     private final ReplicaHarness replica = new ReplicaHarness();
 
@@ -369,6 +372,75 @@ class PartitionTransactionsTest {
         commit(1);
 
         assertThat(sent()).hasSize(acknowledgementCount);
+    }
+
+    @Test
+    void newLeaderBelowTheMinimumIsrAcknowledgesProvisionallyWhileItReportsNoStableOffset() {
+        lead();
+        replica.produce("uncommitted", ReplicaHarness.plain(1), Acks.ALL);
+        leadBelowTheMinimumIsr(2);
+
+        commit(1);
+
+        assertThat(sent()).singleElement().matches(PartitionTransactionsTest::isProvisional);
+        assertThat(replica.replica.view().isEndOffsetCurrent(IsolationLevel.READ_COMMITTED))
+                .isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void uncommittedMarkerIsAcknowledgedProvisionallyOnlyDuringRecovery(boolean isGranted) {
+        replica.log.openTransactions = List.of(new OpenTransaction(PID, (short) 3, 0));
+        leadBelowTheMinimumIsr(1);
+        if (isGranted) {
+            grant();
+        }
+        var _ = sent();
+
+        commit(1);
+
+        assertThat(sent())
+                .hasSize(isGranted ? 0 : 1)
+                .allMatch(PartitionTransactionsTest::isProvisional);
+        assertThat(replica.replica.view().areTransactionsRecovered()).isEqualTo(isGranted);
+    }
+
+    private void leadBelowTheMinimumIsr(int epoch) {
+        var replicas = List.of(ReplicaHarness.NODE, ReplicaHarness.OTHER);
+        replica.image(
+                ReplicaHarness.assignment(
+                        ReplicaHarness.NODE, epoch, epoch, replicas, List.of(ReplicaHarness.NODE)),
+                MIN_ISR_2);
+    }
+
+    private static boolean isProvisional(TransactionMessage.ToCoordinator message) {
+        return message instanceof TransactionMessage.Acknowledgement sent && sent.isProvisional();
+    }
+
+    @Test
+    void grantFromBeforeAProvisionalAcknowledgementDoesNotEndTheRecovery() {
+        replica.log.openTransactions = List.of(new OpenTransaction(PID, (short) 3, 0));
+        var replicas = List.of(ReplicaHarness.NODE, ReplicaHarness.OTHER);
+        var alone =
+                ReplicaHarness.assignment(
+                        ReplicaHarness.NODE, 1, 1, replicas, List.of(ReplicaHarness.NODE));
+        replica.image(
+                AssignmentBuilder.from(alone).elr(List.of(ReplicaHarness.OTHER)).build(),
+                MIN_ISR_2);
+        replica.tick(LogComparisonWindow.TIMEOUT_MS);
+        var query = (TransactionMessage.Query) sent().getLast();
+        commit(1);
+        assertThat(sent()).singleElement().matches(PartitionTransactionsTest::isProvisional);
+
+        replica.image(
+                ReplicaHarness.assignment(ReplicaHarness.NODE, 1, 2, replicas, replicas),
+                MIN_ISR_2);
+        var grant = new TransactionMessage.Grant("app", 60_000, OptionalLong.empty());
+        replica.step(
+                new ReplicaEvent.FromCoordinator(
+                        new TransactionMessage.QueryResponse(query, grant)));
+
+        assertThat(replica.replica.view().areTransactionsRecovered()).isFalse();
     }
 
     @ParameterizedTest

@@ -67,6 +67,10 @@ public interface CoordinatorShard<E, F extends CoordinatorShard.Effect, R> {
     /// Handles an event.
     void handle(E event, CoordinatorTimestamp time);
 
+    /// Observes the event of a node that is rejected because it arrives before [#onLoaded]. This
+    /// can only cause [immediate effects][#takeImmediateEffects].
+    default void onEventWhileLoading(E event, ClusterImage image, CoordinatorTimestamp time) {}
+
     /// Returns whether the event means that its stream or call has no client left to respond to.
     boolean isDisconnect(E event);
 

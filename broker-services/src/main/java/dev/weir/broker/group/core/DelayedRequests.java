@@ -5,7 +5,12 @@ import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedSet;
 import java.util.function.Predicate;
 
 /// The requests of one shard that wait for the outcome of a transaction, oldest first.
@@ -22,26 +27,49 @@ final class DelayedRequests {
     /// With more requests, the oldest stop waiting.
     static final int MAX_REQUESTS = 1_024;
 
-    private record Delayed(Input input, long deadlineMs) {}
+    /// Has identity, because equal requests can wait together.
+    private static final class Delayed {
+        final Input input;
+        final long deadlineMs;
 
-    private final ArrayDeque<Delayed> requests = new ArrayDeque<>();
+        Delayed(Input input, long deadlineMs) {
+            this.input = input;
+            this.deadlineMs = deadlineMs;
+        }
+    }
+
+    private final SequencedSet<Delayed> requests = new LinkedHashSet<>();
+
+    /// The same requests by group id. No queue is empty.
+    private final Map<String, ArrayDeque<Delayed>> byGroup = new HashMap<>();
 
     boolean isEmpty() {
         return requests.isEmpty();
     }
 
-    void add(Input input, long nowMs) {
-        requests.add(new Delayed(input, nowMs + MAX_DELAY_MS));
+    boolean contains(String group) {
+        return byGroup.containsKey(group);
     }
 
-    /// Removes the requests that need not wait any longer.
-    List<Input> takeReady(Predicate<Input> isReady) {
+    void add(Input input, long nowMs) {
+        var request = new Delayed(input, nowMs + MAX_DELAY_MS);
+        requests.add(request);
+        byGroup.computeIfAbsent(input.group(), _ -> new ArrayDeque<>()).add(request);
+    }
+
+    /// Removes the requests of one group that need not wait any longer. Visits no others.
+    List<Input> takeReady(String group, Predicate<Input> isReady) {
+        var waiting = byGroup.remove(group);
+        if (waiting == null) {
+            return List.of();
+        }
         var taken = new ArrayList<Input>();
-        for (var iterator = requests.iterator(); iterator.hasNext(); ) {
-            var input = iterator.next().input;
-            if (isReady.test(input)) {
-                taken.add(input);
-                iterator.remove();
+        for (var request : waiting) {
+            if (isReady.test(request.input)) {
+                taken.add(request.input);
+                requests.remove(request);
+            } else {
+                byGroup.computeIfAbsent(group, _ -> new ArrayDeque<>()).add(request);
             }
         }
         return taken;
@@ -51,7 +79,13 @@ final class DelayedRequests {
     List<Input> takeExpired(long nowMs) {
         var taken = new ArrayList<Input>();
         while (deadlineMs() <= nowMs || requests.size() > MAX_REQUESTS) {
-            taken.add(requests.remove().input);
+            var input = requests.removeFirst().input;
+            var waiting = Objects.requireNonNull(byGroup.get(input.group()));
+            waiting.removeFirst();
+            if (waiting.isEmpty()) {
+                byGroup.remove(input.group());
+            }
+            taken.add(input);
         }
         return taken;
     }

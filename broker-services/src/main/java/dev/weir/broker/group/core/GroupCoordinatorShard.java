@@ -138,6 +138,13 @@ public final class GroupCoordinatorShard
         }
     }
 
+    @Override
+    public void onEventWhileLoading(Input input, ClusterImage current, CoordinatorTimestamp time) {
+        if (input.event() instanceof GroupEvent.MessageReceived(TransactionMessage.Outcomes sent)) {
+            transactions(time).onOutcomesWhileLoading(sent, current, time);
+        }
+    }
+
     private GroupTransactions transactions(CoordinatorTimestamp time) {
         if (transactions == null) {
             transactions = new GroupTransactions(partition, leaderEpoch, new ShardGroups(), time);

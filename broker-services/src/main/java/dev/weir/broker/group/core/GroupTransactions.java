@@ -5,6 +5,7 @@ import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.OutcomeRun;
 import dev.weir.replica.core.ProducerIdentity;
@@ -25,6 +26,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// The transactions of all groups of one shard. Hosts a [TransactionParticipant] whose writes are
 /// pending offsets, and decides when to ask for an abort before the transaction's timeout:
@@ -138,10 +140,33 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
     }
 
     private void onMessage(TransactionMessage.ToParticipant message) {
+        var recovering = delayed.isEmpty() ? List.<String>of() : recoveringGroups(message);
         participant.onMessage(message, time.nowMs());
-        if (!delayed.isEmpty()) {
-            delayed.takeReady(input -> isPlainFetch(input) && !isRecovering(input.group()))
-                    .forEach(this::resume);
+        for (var name : recovering) {
+            if (delayed.contains(name) && !isRecovering(name)) {
+                delayed.takeReady(name, GroupTransactions::isPlainFetch).forEach(this::resume);
+            }
+        }
+    }
+
+    /// Returns the groups whose recovery a message may end.
+    private List<String> recoveringGroups(TransactionMessage.ToParticipant message) {
+        var producerIds =
+                message instanceof TransactionMessage.Outcomes outcomes
+                        ? outcomes.runs().stream().map(OutcomeRun::producerId).distinct()
+                        : Stream.of(message.producerId());
+        return producerIds
+                .filter(participant::isRecovering)
+                .flatMap(id -> Objects.requireNonNull(groupsByProducer.get(id)).stream())
+                .toList();
+    }
+
+    /// Lets an initialization complete although the shard cannot load. Once it has, it returns no
+    /// offsets of a group whose transactions are still recovering.
+    void onOutcomesWhileLoading(
+            TransactionMessage.Outcomes outcomes, ClusterImage image, CoordinatorTimestamp now) {
+        if (isBelowMinIsr(image)) {
+            participant.postpone(outcomes, now.nowMs()).ifPresent(this::sendProvisionally);
         }
     }
 
@@ -295,9 +320,9 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
             var offsets =
                     Objects.requireNonNull(groups.find(name)).transactionalOffsets(groups.image());
             delayed.takeReady(
+                            name,
                             input ->
-                                    input.group().equals(name)
-                                            && !isPlainFetch(input)
+                                    !isPlainFetch(input)
                                             && offsets.blocking(input.event()).isEmpty())
                     .forEach(this::resume);
         }
@@ -318,13 +343,29 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
             TransactionMessage.Acknowledgement acknowledgement, List<OutcomeRun> runs) {
         if (runs.stream().anyMatch(run -> uncommittedEnds.containsKey(run.producerId()))) {
             groups.result().send(acknowledgement);
+            if (mayHaveLostRecords() && isBelowMinIsr(groups.image())) {
+                // The end may have been committed long ago. Reads of offsets wait for its commit.
+                sendProvisionally(acknowledgement);
+            }
         } else if (mayHaveLostRecords()) {
-            hasAcknowledgedProvisionally = true;
-            immediateEffects.add(new GroupEffect.SendMessage(acknowledgement.asProvisional()));
+            sendProvisionally(acknowledgement);
         } else {
             // The shard was loaded only after all records of earlier leaders were committed.
             immediateEffects.add(new GroupEffect.SendMessage(acknowledgement));
         }
+    }
+
+    private void sendProvisionally(TransactionMessage.Acknowledgement acknowledgement) {
+        hasAcknowledgedProvisionally = true;
+        immediateEffects.add(new GroupEffect.SendMessage(acknowledgement.asProvisional()));
+    }
+
+    private boolean isBelowMinIsr(ClusterImage image) {
+        var state = image.topics().partition(partition).orElse(null);
+        return state != null
+                && state.isr().size()
+                        < TopicReplicationConfig.minInsyncReplicas(
+                                image.configs(), partition.topicId(), state.replicationFactor());
     }
 
     /// Returns whether a member of the ELR may still take over with a longer log (ADR 0046), or may

@@ -143,6 +143,53 @@ class GroupTransactionsTest {
                 .matches(TransactionMessage.Acknowledgement::isProvisional);
     }
 
+    @Test
+    void loadingCoordinatorAcknowledgesProvisionallyOnlyBelowTheMinimumIsr() {
+        var outcome = GroupCoordinatorShard.Input.of(producer.decide(true));
+        var before = groups.image;
+        var loading = GroupFixture.newShard(new GroupMemoryBudget(Long.MAX_VALUE), 1);
+
+        publish(shardPartition().build());
+        loading.onEventWhileLoading(outcome, groups.image, groups.time());
+        assertThat(loading.takeImmediateEffects()).isEmpty();
+
+        groups.image = before;
+        publish(threeReplicasWithOneInSync());
+        loading.onEventWhileLoading(outcome, groups.image, groups.time());
+        groups.effects.addAll(loading.takeImmediateEffects());
+
+        assertThat(producer.sent(TransactionMessage.Acknowledgement.class))
+                .singleElement()
+                .matches(TransactionMessage.Acknowledgement::isProvisional);
+    }
+
+    @Test
+    void offsetsWaitForAnEndThatWasAcknowledgedProvisionally() {
+        producer.send(NO_MEMBER, T0, 5);
+        publish(threeReplicasWithOneInSync());
+        groups.isLogSlow = true;
+
+        producer.commit();
+        long fetch = call(GroupEvent.OffsetFetch::new);
+
+        assertThat(producer.sent(TransactionMessage.Acknowledgement.class))
+                .singleElement()
+                .matches(TransactionMessage.Acknowledgement::isProvisional);
+        assertThat(result(fetch)).isNull();
+        groups.isLogSlow = false;
+        groups.commitLog();
+        groups.advanceTime(MAX_DELAY_MS);
+        assertThat(fetched(fetch).offsets()).containsOnlyKeys(T0);
+    }
+
+    private static PartitionState threeReplicasWithOneInSync() {
+        return PartitionState.builder(
+                        List.of(1, 2, 3), List.of(new UUID(0, 1), new UUID(0, 2), new UUID(0, 3)))
+                .isr(List.of(1))
+                .elr(List.of(2))
+                .build();
+    }
+
     private static PartitionState.Builder shardPartition() {
         return PartitionState.builder(List.of(1, 2), List.of(new UUID(0, 1), new UUID(0, 2)));
     }
