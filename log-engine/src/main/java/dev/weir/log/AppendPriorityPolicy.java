@@ -15,7 +15,7 @@ final class AppendPriorityPolicy {
 
     private AppendPriorityPolicy() {}
 
-    /// Returns the priority that the batches have on every replica.
+    /// Returns the priority that the batches have at a follower. See [WritePriority#atLeader].
     static WritePriority of(List<ByteBuffer> buffers, LogConfig config) {
         return anyMatch(buffers, batch -> !batch.isControl())
                 ? config.priority()

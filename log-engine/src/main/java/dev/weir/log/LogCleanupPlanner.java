@@ -235,7 +235,13 @@ final class LogCleanupPlanner {
     private boolean isOverdue(LogSegment segment, long nowMs) {
         var config = log.config().compaction();
         return (config.hasMaxLag() && nowMs - segment.createdMs() >= config.maxLagMs())
-                || (usesReserve() && files.context().disk().isReserveLow());
+                || isReserveLow();
+    }
+
+    /// Returns whether the log uses its disk's reserve, and more than a quarter of that is gone.
+    /// Thread-safe.
+    boolean isReserveLow() {
+        return usesReserve() && files.context().disk().headroomBytes(WritePriority.COPY) < 0;
     }
 
     private boolean usesReserve() {

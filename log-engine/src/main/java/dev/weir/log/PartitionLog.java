@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.compaction.CopiedGap;
 import dev.weir.log.compaction.UncertainAborts;
+import dev.weir.log.disk.WritePriority;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.producer.ProducerOwner;
@@ -297,9 +298,19 @@ public final class PartitionLog implements AutoCloseable {
                 * SegmentCountLimit.SEGMENT_HEAP_BYTES;
     }
 
-    /// See [dev.weir.log.disk.Disk#isReserveLow]. Thread-safe.
+    /// Returns whether this is a coordinator's log that should be compacted as soon as possible,
+    /// because its disk is full and the reserve is running low. Thread-safe.
     public boolean isDiskReserveLow() {
-        return directory.disk().isReserveLow();
+        return cleaner.isReserveLow();
+    }
+
+    /// Returns the space that the log's disk has left for groups. Thread-safe; does not block.
+    public DiskHeadroom diskHeadroom() {
+        var disk = directory.disk();
+        return new DiskHeadroom(
+                directory.directoryId(),
+                disk.headroomBytes(WritePriority.GROUP_STATE),
+                disk.headroomBytes(WritePriority.GROUP_COORDINATOR));
     }
 
     /// Returns all segments in offset order. Thread-safe.

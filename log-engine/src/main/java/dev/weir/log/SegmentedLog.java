@@ -81,7 +81,7 @@ final class SegmentedLog {
     private volatile LeaderEpochHistory epochs;
 
     private volatile AbortedIndex aborted;
-    private LogConfig config;
+    private volatile LogConfig config;
 
     /// Volatile because a truncation replaces it, and may do so on another thread than the one that
     /// asks for the last stable offset.
@@ -349,7 +349,7 @@ final class SegmentedLog {
             bytes = Math.addExact(bytes, batch.sizeBytes());
         }
         var origin = new ProducerStateAccounting.Origin(writers, 0);
-        var priority = AppendPriorityPolicy.of(batches, config);
+        var priority = AppendPriorityPolicy.of(batches, config).atLeader();
         return write(
                 batches.toArray(ByteBuffer[]::new), origin, priority, bytes, nextOffset, nowMs);
     }

@@ -2,6 +2,7 @@
 package dev.weir.replica;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.DiskHeadroom;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.replica.core.LogTail;
@@ -103,9 +104,9 @@ public interface Partition {
         return 0;
     }
 
-    /// See [dev.weir.log.disk.Disk#isReserveLow]. It is `false` while the log is not open.
-    default boolean isDiskReserveLow() {
-        return false;
+    /// See [dev.weir.log.PartitionLog#diskHeadroom]. It is unlimited while the log is not open.
+    default DiskHeadroom diskHeadroom() {
+        return DiskHeadroom.UNLIMITED;
     }
 
     /// Returns whether the replica has records but its log has not been opened yet. In that case

@@ -3,6 +3,7 @@ package dev.weir.sim;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.coordinator.core.DiskReserveShare;
 import dev.weir.metadata.image.ClusterImage;
 
 import java.util.List;
@@ -63,8 +64,8 @@ record ExceptionCheckingShard<
     }
 
     @Override
-    public void setDiskReserveLow(boolean isLow) {
-        shard.setDiskReserveLow(isLow);
+    public void setDiskShare(DiskReserveShare share) {
+        shard.setDiskShare(share);
     }
 
     @Override

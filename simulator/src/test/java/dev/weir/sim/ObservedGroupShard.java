@@ -3,6 +3,7 @@ package dev.weir.sim;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.coordinator.core.DiskReserveShare;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.group.core.GroupCoordinatorShard;
 import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
@@ -84,8 +85,8 @@ abstract class ObservedGroupShard
     }
 
     @Override
-    public final void setDiskReserveLow(boolean isLow) {
-        shard.setDiskReserveLow(isLow);
+    public final void setDiskShare(DiskReserveShare share) {
+        shard.setDiskShare(share);
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.coordinator;
 
+import dev.weir.log.DiskHeadroom;
 import dev.weir.log.LogSlice;
 import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
@@ -92,8 +93,8 @@ final class CoordinatorLog<R> {
         return isAppending;
     }
 
-    boolean isDiskReserveLow() {
-        return partition.isDiskReserveLow();
+    DiskHeadroom diskHeadroom() {
+        return partition.diskHeadroom();
     }
 
     /// Reads every record that earlier leaders wrote and that can ever be committed.

@@ -2,6 +2,7 @@
 package dev.weir.broker.coordinator;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
+import dev.weir.broker.coordinator.core.DiskReserveShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -67,6 +69,7 @@ public final class CoordinatorRuntime<
     private final Definition<S, F, R> definition;
     private final CoordinatorEnvironment environment;
     private final Map<TopicIdPartition, ShardRuntime<S, E, F, R>> shards = new HashMap<>();
+    private final Map<UUID, DiskReserveShare> diskShares = new HashMap<>();
     private final WaitingCalls waitingCalls = new WaitingCalls();
     private final AtomicLong lastCallId = new AtomicLong(CoordinatorShard.Effect.NO_CALL);
     private final AtomicBoolean isImagePending = new AtomicBoolean();
@@ -171,7 +174,7 @@ public final class CoordinatorRuntime<
             shard.applyLatestImage();
         }
         if (shard != null && shard.isActive()) {
-            shard.submit(callId, event, listener);
+            shard.submit(callId, event, listener, diskShares);
             return true;
         }
         return false;

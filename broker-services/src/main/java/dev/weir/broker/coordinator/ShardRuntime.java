@@ -3,6 +3,7 @@ package dev.weir.broker.coordinator;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.coordinator.core.DiskReserveShare;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.Partition;
 
@@ -13,6 +14,7 @@ import org.slf4j.LoggerFactory;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.function.Consumer;
 
 /// Runs the [CoordinatorShard] of one partition for one leader epoch. It replays the log, then
@@ -125,13 +127,21 @@ final class ShardRuntime<
     }
 
     /// @param callId the id of the stream or call whose listener receives the effects
-    void submit(long callId, E event, CoordinatorListener<F> listener) {
+    /// @param diskShares the coordinator's shares by data directory; gains an entry if needed
+    void submit(
+            long callId,
+            E event,
+            CoordinatorListener<F> listener,
+            Map<UUID, DiskReserveShare> diskShares) {
         if (shard.isDisconnect(event)) {
             listeners.remove(callId);
         } else {
             listeners.put(callId, listener);
         }
-        shard.setDiskReserveLow(log.isDiskReserveLow());
+        var headroom = log.diskHeadroom();
+        var share = diskShares.computeIfAbsent(headroom.directoryId(), _ -> new DiskReserveShare());
+        share.update(headroom.followerBytes(), headroom.leaderBytes(), environment.now().nowMs());
+        shard.setDiskShare(share);
         decide(time -> shard.handle(event, time));
         requestTick.run();
     }

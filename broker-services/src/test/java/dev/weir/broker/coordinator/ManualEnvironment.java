@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.DiskHeadroom;
 import dev.weir.log.LogSlice;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.record.Compression;
@@ -176,8 +177,8 @@ final class ManualEnvironment implements CoordinatorEnvironment {
                                         case "id" -> {
                                             return id;
                                         }
-                                        case "isDiskReserveLow" -> {
-                                            return false;
+                                        case "diskHeadroom" -> {
+                                            return DiskHeadroom.UNLIMITED;
                                         }
                                         case "listOffsets" ->
                                                 listOffsets((ListOffsetsListener) arguments[2]);

@@ -97,10 +97,11 @@ public interface Disk {
         return usableBytes(directory);
     }
 
-    /// Returns whether the last write found more than a quarter of the reserve of a
-    /// [ReservedSpaceDisk] in use. Does not block.
-    default boolean isReserveLow() {
-        return false;
+    /// Returns the bytes that writes of a priority may still add to a [ReservedSpaceDisk], as of
+    /// the last write or call of [#usableBytes]. Negative if other writes have taken more, and very
+    /// large if unknown. Does not block.
+    default long headroomBytes(WritePriority priority) {
+        return Long.MAX_VALUE;
     }
 
     /// Runs a task whose writes may use the space that a [ReservedSpaceDisk] keeps free. No other

@@ -120,8 +120,8 @@ public final class FailStopDisk implements Disk {
     }
 
     @Override
-    public boolean isReserveLow() {
-        return disk.isReserveLow();
+    public long headroomBytes(WritePriority priority) {
+        return disk.headroomBytes(priority);
     }
 
     @Override

@@ -68,8 +68,8 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
-    public boolean isReserveLow() {
-        return disk.isReserveLow();
+    public long headroomBytes(WritePriority priority) {
+        return disk.headroomBytes(priority);
     }
 
     @Override

@@ -35,7 +35,7 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
     private final AtomicLong grownBytes = new AtomicLong();
 
     private volatile boolean isReserveUsable;
-    private volatile boolean isReserveLow;
+    private volatile long lastFreeBytes = Long.MAX_VALUE;
 
     /// @param disk the underlying disk
     /// @param reservedBytes the free space to keep for other files
@@ -64,12 +64,14 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
 
     @Override
     public long usableBytes(Path directory) {
-        return Math.max(0, disk.usableBytes(directory) - reservedBytes);
+        long freeBytes = disk.usableBytes(directory);
+        lastFreeBytes = freeBytes;
+        return Math.max(0, freeBytes - reservedBytes);
     }
 
     @Override
-    public boolean isReserveLow() {
-        return isReserveLow;
+    public long headroomBytes(WritePriority priority) {
+        return lastFreeBytes - priority.minFreeBytes(reservedBytes);
     }
 
     @Override
@@ -102,12 +104,13 @@ public final class ReservedSpaceDisk extends ForwardingDisk {
             var freeBytes = disk.usableBytes(parent == null ? file : parent);
             var usableBytes = Math.max(0, freeBytes - reservedBytes);
             var minFreeBytes = WritePriority.current().minFreeBytes(reservedBytes);
-            isReserveLow = freeBytes < WritePriority.COPY.minFreeBytes(reservedBytes);
             if (growthBytes > freeBytes - minFreeBytes) {
+                lastFreeBytes = freeBytes;
                 allowanceBytes = 0;
                 throw LogException.DiskFullException.nearlyFull(
                         file, growthBytes, freeBytes, minFreeBytes);
             }
+            lastFreeBytes = freeBytes - growthBytes;
             allowanceBytes =
                     Math.clamp(usableBytes, growthBytes, growthBytes + CHECK_INTERVAL_BYTES);
         }

@@ -11,10 +11,14 @@ public enum WritePriority {
     /// A copy of records that are already stored: for the quarantine, or by a follower without
     /// which a transaction cannot end.
     COPY(4),
-    /// An append to `__consumer_offsets`.
+    /// A follower's append to `__consumer_offsets`.
     GROUP_STATE(6),
-    /// An append to `__transaction_state`.
-    TRANSACTION_STATE(9),
+    /// A follower's append to `__transaction_state`.
+    TRANSACTION_STATE(7),
+    /// A leader's append to `__consumer_offsets`.
+    GROUP_COORDINATOR(8),
+    /// A leader's append to `__transaction_state`.
+    TRANSACTION_COORDINATOR(9),
     /// An append of transaction markers. Each needs an earlier record of its transaction.
     MARKER(11),
     /// The compaction of a coordinator's log, which gives space back to the reserve.
@@ -36,6 +40,17 @@ public enum WritePriority {
         } else {
             ScopedValue.where(CURRENT, this).run(task);
         }
+    }
+
+    /// Returns the priority that an append of this kind has at the leader. A coordinator does not
+    /// know the disks of its followers, so what it sends must not take the space of their nodes'
+    /// own coordinators.
+    public WritePriority atLeader() {
+        return switch (this) {
+            case GROUP_STATE -> GROUP_COORDINATOR;
+            case TRANSACTION_STATE -> TRANSACTION_COORDINATOR;
+            default -> this;
+        };
     }
 
     static WritePriority current() {

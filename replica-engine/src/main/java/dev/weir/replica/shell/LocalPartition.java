@@ -2,6 +2,7 @@
 package dev.weir.replica.shell;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.DiskHeadroom;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
@@ -361,8 +362,8 @@ public final class LocalPartition implements Partition {
     }
 
     @Override
-    public boolean isDiskReserveLow() {
-        return log.isDiskReserveLow();
+    public DiskHeadroom diskHeadroom() {
+        return log.diskHeadroom();
     }
 
     @Override
@@ -500,10 +501,10 @@ public final class LocalPartition implements Partition {
         }
     }
 
-    /// Like [#clean], but only if the topic sets `max.compaction.lag.ms`. Must be called every few
-    /// seconds.
+    /// Like [#clean], but only if the topic sets `max.compaction.lag.ms` or the log needs space
+    /// from a low disk reserve. Must be called every few seconds.
     public void checkCompactionLag() {
-        if (compaction.hasMaxLag()) {
+        if (compaction.hasMaxLag() || log.isDiskReserveLow()) {
             clean();
         }
     }

@@ -18,6 +18,7 @@ import dev.weir.log.disk.BallastDisk;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.log.disk.ReservedSpaceDisk;
+import dev.weir.log.disk.WritePriority;
 import dev.weir.log.journal.Journal;
 import dev.weir.log.journal.JournalFile;
 import dev.weir.log.journal.LostJournalMarker;
@@ -84,6 +85,11 @@ public final class DataDirectory implements AutoCloseable {
 
     /// One check seals an overdue segment, and the next one compacts it.
     private static final long COMPACTION_LAG_CHECK_MS = 5_000;
+
+    private static final long SPACE_CHECK_MS = 1_000;
+
+    /// Above this free space, no coordinator depends on the exact value.
+    private static final long SPACE_CHECK_BELOW_BYTES = 1L << 30;
 
     /// The interval at which the trusted wall-clock time is checkpointed. The next start compares
     /// its clock with that time.
@@ -640,6 +646,7 @@ public final class DataDirectory implements AutoCloseable {
         schedule(FILE_CHECK_MS, "file check", this::checkFiles);
         schedule(retentionCheckMs, "retention", partitions::clean);
         schedule(COMPACTION_LAG_CHECK_MS, "compaction lag check", partitions::checkCompactionLag);
+        schedule(SPACE_CHECK_MS, "free space check", this::checkSpace);
         schedule(CLOCK_CHECKPOINT_MS, "clock checkpoint", this::writeClockCheckpoint);
         schedule(STRAY_CHECK_MS, "deletion of expired files", this::deleteExpired);
     }
@@ -649,6 +656,14 @@ public final class DataDirectory implements AutoCloseable {
         partitions.removeStrays();
         if (!failed.get() && clock.mayExpire()) {
             RecordDisposer.deleteExpired(directory, clock.trustedWallMs());
+        }
+    }
+
+    /// Updates [Disk#headroomBytes], so that coordinators notice freed space without a write.
+    private void checkSpace() {
+        var disk = directory.disk();
+        if (!failed.get() && disk.headroomBytes(WritePriority.NORMAL) < SPACE_CHECK_BELOW_BYTES) {
+            var _ = disk.usableBytes(directory.path());
         }
     }
 

@@ -4,6 +4,7 @@ package dev.weir.replica.storage;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.DiskHeadroom;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.replica.FetchListener;
@@ -98,8 +99,10 @@ final class LazyPartition implements Partition {
     }
 
     @Override
-    public boolean isDiskReserveLow() {
-        return delegate.state() == Future.State.SUCCESS && delegate.resultNow().isDiskReserveLow();
+    public DiskHeadroom diskHeadroom() {
+        return delegate.state() == Future.State.SUCCESS
+                ? delegate.resultNow().diskHeadroom()
+                : DiskHeadroom.UNLIMITED;
     }
 
     @Override

@@ -61,8 +61,8 @@ public interface CoordinatorShard<E, F extends CoordinatorShard.Effect, R> {
     /// @param image at least as new as the image on which any replayed record is based
     void onLoaded(ClusterImage image, CoordinatorTimestamp time);
 
-    /// Reports, before each event, whether the disk is full and its reserve is running low.
-    default void setDiskReserveLow(boolean isLow) {}
+    /// Provides, before each event, the up-to-date share of the disk that stores the shard.
+    default void setDiskShare(DiskReserveShare share) {}
 
     /// Handles an event.
     void handle(E event, CoordinatorTimestamp time);

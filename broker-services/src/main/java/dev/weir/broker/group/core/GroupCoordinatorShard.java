@@ -3,6 +3,7 @@ package dev.weir.broker.group.core;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.coordinator.core.DiskReserveShare;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
@@ -123,8 +124,8 @@ public final class GroupCoordinatorShard
     }
 
     @Override
-    public void setDiskReserveLow(boolean isLow) {
-        disk.setReserveLow(isLow);
+    public void setDiskShare(DiskReserveShare share) {
+        disk.setShare(share);
     }
 
     @Override
@@ -156,16 +157,14 @@ public final class GroupCoordinatorShard
         var name = input.group();
         boolean isNew = !groups.containsKey(name);
         var group = group(name);
-        if (disk.admits(group, input, image, time.nowMs())) {
+        if (disk.admits(group, input, image)) {
             disk.charge(
                     group,
                     input.owner(),
                     pending,
-                    time.nowMs(),
                     () -> group.handle(input.event(), input.owner(), time, image, pending));
         } else {
             group.rejectForDisk(input.event(), time, pending);
-            disk.onRefused(pending, time.nowMs());
         }
         if (isNew && group.isBlank()) {
             groups.remove(name);
@@ -211,9 +210,8 @@ public final class GroupCoordinatorShard
             transactions.tick(time);
         }
         for (var group : groups.values()) {
-            change(group, time, () -> group.expire(time, pending));
+            change(group, () -> group.expire(time, pending));
         }
-        disk.expire(time.nowMs());
         dirtyGroups.addAll(groups.keySet());
     }
 
@@ -226,8 +224,8 @@ public final class GroupCoordinatorShard
     }
 
     /// Runs a change of a group that no request causes directly.
-    private void change(Group group, CoordinatorTimestamp time, Runnable change) {
-        disk.charge(group, null, pending, time.nowMs(), change);
+    private void change(Group group, Runnable change) {
+        disk.charge(group, null, pending, change);
     }
 
     private Group group(String name) {
@@ -246,7 +244,7 @@ public final class GroupCoordinatorShard
     public Result<GroupEffect, GroupStateRecord> drain(CoordinatorTimestamp time) {
         for (var name : dirtyGroups) {
             var group = group(name);
-            change(group, time, () -> group.reconcile(image, time, pending));
+            change(group, () -> group.reconcile(image, time, pending));
             if (group.hasNoState()) {
                 groups.remove(name);
             } else if (transactions != null && group.hasPendingOffsets()) {
@@ -288,7 +286,6 @@ public final class GroupCoordinatorShard
             var group = group(name);
             change(
                     group,
-                    time,
                     () ->
                             group.endTransaction(
                                     producerId, isCommit, image, time.wallMs(), pending));

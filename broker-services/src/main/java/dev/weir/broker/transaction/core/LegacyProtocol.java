@@ -59,12 +59,15 @@ final class LegacyProtocol implements TransactionProtocol {
                         .distinct()
                         .toList();
         if (!participants.hasCapacityFor(added.size(), owner)) {
-            // Only a write finds out that a full disk has space again.
             context.respondProven(
                     add.callId(),
                     participants.exceedsMaxCount(added.size())
                             ? new TransactionResult.Overloaded("transaction participants")
-                            : context.memory().refusal(owner));
+                            : context.memory()
+                                    .refusal(
+                                            owner,
+                                            (long) ParticipantSet.PARTICIPANT_BYTES
+                                                    * added.size()));
             return;
         }
         delayedRequests.onRequest(add.connection());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
-import dev.weir.broker.coordinator.core.LowDiskGrowth;
+import dev.weir.broker.coordinator.core.DiskReserveShare;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
@@ -20,7 +20,7 @@ final class ShardMemory {
     private static final int MAX_NEW_ID_BYTES = 4_500;
 
     private final FairShare share;
-    private final LowDiskGrowth disk = new LowDiskGrowth();
+    private DiskReserveShare disk = new DiskReserveShare();
 
     ShardMemory(long limitBytes) {
         share = new FairShare(limitBytes);
@@ -35,23 +35,19 @@ final class ShardMemory {
         if (bytes != 0) {
             share.add(owner, bytes);
         }
-        disk.add(owner, bytes);
+        disk.charge(owner, Math.max(0, bytes), bytes);
     }
 
-    boolean isDiskReserveLow() {
-        return disk.isReserveLow();
-    }
-
-    void setDiskReserveLow(boolean isLow) {
-        disk.setReserveLow(isLow);
+    void setDiskShare(DiskReserveShare current) {
+        disk = current;
     }
 
     boolean admitsNewId(ResourceOwner owner, long bytes) {
-        return disk.admits(owner, bytes) && share.admitsNewItem(owner, bytes);
+        return disk.admits(owner, bytes, true) && share.admitsNewItem(owner, bytes);
     }
 
     boolean admitsGrowth(ResourceOwner owner, long bytes) {
-        return disk.admits(owner, bytes) && share.admits(owner, bytes);
+        return disk.admits(owner, bytes, true) && share.admits(owner, bytes);
     }
 
     /// Returns the owner of an existing id after `caller` has initialized it. This never fails. If
@@ -61,8 +57,8 @@ final class ShardMemory {
     }
 
     /// Returns the result of a request that the owner's share has no room for.
-    TransactionResult.Overloaded refusal(ResourceOwner owner) {
-        if (disk.isReserveLow()) {
+    TransactionResult.Overloaded refusal(ResourceOwner owner, long bytes) {
+        if (!disk.admits(owner, bytes, true)) {
             return new TransactionResult.Overloaded(
                     "disk space for new transactional ids and participants",
                     "free space on the disk of the transaction coordinator");

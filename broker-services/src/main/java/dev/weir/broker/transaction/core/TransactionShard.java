@@ -3,6 +3,7 @@ package dev.weir.broker.transaction.core;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.coordinator.core.DiskReserveShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 import dev.weir.metadata.image.BrokerState;
@@ -130,8 +131,8 @@ public final class TransactionShard
     }
 
     @Override
-    public void setDiskReserveLow(boolean isLow) {
-        context.memory().setDiskReserveLow(isLow);
+    public void setDiskShare(DiskReserveShare share) {
+        context.memory().setDiskShare(share);
     }
 
     @Override
@@ -176,11 +177,8 @@ public final class TransactionShard
                 TransactionalIdCoordinator.baseBytes(init.transactionalId(), init.client(), owner);
         if (context.memory().admitsNewId(owner, bytes)) {
             add(TransactionalIdCoordinator.create(init, context));
-        } else if (context.memory().isDiskReserveLow()) {
-            // Only a write finds out that the disk has space again.
-            context.respondProven(init.callId(), context.memory().refusal(owner));
         } else {
-            context.respond(init.callId(), context.memory().refusal(owner));
+            context.respond(init.callId(), context.memory().refusal(owner, bytes));
         }
     }
 

@@ -3,6 +3,7 @@ package dev.weir.broker.group.core;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.coordinator.core.DiskReserveShare;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
@@ -61,7 +62,11 @@ public final class GroupFixture {
     /// The owner of the next requests.
     ResourceOwner owner = ResourceOwner.UNKNOWN;
 
+    /// The space that the disk has left for a follower. Writes do not change it.
+    long diskHeadroomBytes = 1L << 40;
+
     public long nowMs = 1_000;
+    private final DiskReserveShare diskShare = new DiskReserveShare();
     private int leaderEpoch;
     private long lastCallId;
     private int lastMemberId;
@@ -323,6 +328,8 @@ public final class GroupFixture {
     }
 
     void handle(String group, GroupEvent event) {
+        diskShare.update(diskHeadroomBytes, diskHeadroomBytes + (8 << 20), nowMs);
+        shard.setDiskShare(diskShare);
         shard.handle(new GroupCoordinatorShard.Input(group, event, owner), time());
         drain();
     }

@@ -307,7 +307,7 @@ class GroupOwnersTest {
                 });
 
         assertAdmitted(() -> send(ANNA, request, "anna"));
-        groups.shard.setDiskReserveLow(false);
+        groups.diskHeadroomBytes = 1L << 40;
         assertAdmitted(() -> send(HEAVY, request, "later"));
     }
 
@@ -338,18 +338,15 @@ class GroupOwnersTest {
     }
 
     @Test
-    void refusalsForTheDiskWriteOneRecordPerSecond() {
+    void requestsThatAreRefusedForTheDiskWriteNothing() {
         lowerDiskReserve();
         repeatUntilRefused(
                 1_000, _ -> groups.handle(new GroupEvent.OffsetFetch(groups.nextCallId())));
         groups.log.clear();
 
-        for (int i = 0; i < 20; i++) {
-            groups.nowMs += 100;
-            commit(HEAVY, "group", 0, LARGE_METADATA);
-        }
+        commit(HEAVY, "group", 0, LARGE_METADATA);
 
-        assertThat(groups.log).extracting(GroupStateRecord::group).containsExactly("", "");
+        assertThat(groups.log).isEmpty();
     }
 
     @Test
@@ -372,7 +369,7 @@ class GroupOwnersTest {
 
     private void lowerDiskReserve() {
         groups.failOver(new GroupMemoryBudget(Long.MAX_VALUE));
-        groups.shard.setDiskReserveLow(true);
+        groups.diskHeadroomBytes = 5 << 20;
         groups.owner = HEAVY;
     }
 

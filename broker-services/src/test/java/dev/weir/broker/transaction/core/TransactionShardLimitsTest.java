@@ -4,6 +4,7 @@ package dev.weir.broker.transaction.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.coordinator.core.DiskReserveShare;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.PartitionCreated;
@@ -93,14 +94,16 @@ class TransactionShardLimitsTest {
 
     @Test
     void ownerAddsFewIdsWhileTheDiskReserveIsLow() {
-        shard.setDiskReserveLow(true);
+        var share = new DiskReserveShare();
+        share.update(4 << 20, 12 << 20, 0);
+        shard.setDiskShare(share);
         for (int i = 0; i < 200; i++) {
             init("id-" + i);
         }
 
-        assertThat(shard.statistics().idCount()).isBetween(50, 100);
+        assertThat(shard.statistics().idCount()).isBetween(20, 50);
         assertThat(init("id-0")).isInstanceOf(TransactionResult.Initialized.class);
-        shard.setDiskReserveLow(false);
+        share.update(1 << 30, 1 << 30, 0);
         assertThat(init("new")).isInstanceOf(TransactionResult.Initialized.class);
     }
 

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.coordinator.core;
+
+import dev.weir.common.ResourceOwner;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/// Divides the space that a nearly full disk has left for a coordinator's logs among users and
+/// addresses (ADR 0047). All shards of a coordinator on that disk use the same instance.
+///
+/// As with [dev.weir.common.FairShare], an owner may use a fraction of what is free, so the
+/// heaviest owner is refused first. Its usage is what it has written recently, and for a request
+/// that adds state also the state that it has added, which compaction cannot free.
+///
+/// | A request is admitted if | Space |
+/// |---|---|
+/// | It takes at most 1/2, and the usage is at most 1/8 | Spare: what followers can store too |
+/// | Together with the usage it takes at most 1/256 | All that the leader can store |
+///
+/// Not thread-safe: used only on the coordinator thread.
+public final class DiskReserveShare {
+
+    /// With more space than this, nothing is counted or refused.
+    private static final long AMPLE_BYTES = 256L << 20;
+
+    private static final int REQUEST_DIVISOR = 2;
+    private static final int USAGE_DIVISOR = 8;
+    private static final int LIGHT_USAGE_DIVISOR = 256;
+
+    /// A light owner's share when nothing is left. Its writes then wait for space, and its reads
+    /// are served without the record that confirms the leadership.
+    private static final int MIN_LIGHT_BYTES = 8 << 10;
+
+    /// The time after which a compaction has removed a replaced record from a full disk.
+    private static final long WRITE_LIFETIME_MS = 10_000;
+
+    /// The default retention of tombstones, which count as state.
+    private static final long STATE_LIFETIME_MS = 24 * 60 * 60 * 1_000L;
+
+    /// A number of bytes that decays exponentially, and is never negative.
+    private final class DecayingBytes {
+        private final long lifetimeMs;
+        private double bytes;
+        private long updatedMs = nowMs;
+
+        DecayingBytes(long lifetimeMs) {
+            this.lifetimeMs = lifetimeMs;
+        }
+
+        double get() {
+            return bytes * StrictMath.exp((double) (updatedMs - nowMs) / lifetimeMs);
+        }
+
+        void add(long change) {
+            bytes = Math.max(0, get() + change);
+            updatedMs = nowMs;
+        }
+    }
+
+    private final class Usage {
+        final DecayingBytes written = new DecayingBytes(WRITE_LIFETIME_MS);
+        final DecayingBytes state = new DecayingBytes(STATE_LIFETIME_MS);
+    }
+
+    private final Map<ResourceOwner, Usage> byOwner = new HashMap<>();
+
+    /// The usage of all owners. It covers the admitted writes that have not reached the disk yet.
+    private DecayingBytes allWritten = new DecayingBytes(WRITE_LIFETIME_MS);
+
+    private long followerBytes = Long.MAX_VALUE;
+    private long leaderBytes = Long.MAX_VALUE;
+    private long nowMs;
+    private long nextSweepMs;
+
+    /// Sets the space that is left. The sizes may be negative.
+    ///
+    /// @param forFollower what a follower on this disk may still append, in bytes
+    /// @param forLeader what a leader on this disk may still append, in bytes
+    /// @param timeMs the monotonic time
+    public void update(long forFollower, long forLeader, long timeMs) {
+        boolean wasLimited = isLimited();
+        followerBytes = forFollower;
+        leaderBytes = forLeader;
+        nowMs = timeMs;
+        if (wasLimited != isLimited()) {
+            byOwner.clear();
+            allWritten = new DecayingBytes(WRITE_LIFETIME_MS);
+            nextSweepMs = nowMs;
+        } else if (wasLimited && nowMs >= nextSweepMs) {
+            byOwner.values().removeIf(usage -> usage.written.get() + usage.state.get() < 1);
+            nextSweepMs = nowMs + WRITE_LIFETIME_MS;
+        }
+    }
+
+    /// Returns `false` if the disk has so much space that callers need not estimate any sizes.
+    public boolean isLimited() {
+        return followerBytes < AMPLE_BYTES;
+    }
+
+    /// Returns whether an owner may write `bytes` now. It may always write none.
+    ///
+    /// @param addsState whether the write enlarges the compacted log
+    public boolean admits(ResourceOwner owner, long bytes, boolean addsState) {
+        if (!isLimited() || bytes <= 0) {
+            return true;
+        }
+        var usage = byOwner.get(owner.withoutClientId());
+        double usedBytes =
+                usage == null ? 0 : usage.written.get() + (addsState ? usage.state.get() : 0);
+        // The margins are for light owners on full followers, and for what is never refused.
+        long leaderOnlyBytes = leaderBytes - followerBytes;
+        double spareBytes = followerBytes - leaderOnlyBytes / 2.0 - allWritten.get();
+        double lastBytes = leaderBytes - leaderOnlyBytes / 8.0;
+        return (bytes <= spareBytes / REQUEST_DIVISOR && usedBytes <= spareBytes / USAGE_DIVISOR)
+                || usedBytes + bytes <= Math.max(MIN_LIGHT_BYTES, lastBytes / LIGHT_USAGE_DIVISOR);
+    }
+
+    /// Counts a write, whether or not it needed admission.
+    ///
+    /// @param stateBytes the growth of the compacted log; negative if it shrinks
+    public void charge(ResourceOwner owner, long writtenBytes, long stateBytes) {
+        if (isLimited() && (writtenBytes != 0 || stateBytes != 0)) {
+            var usage = byOwner.computeIfAbsent(owner.withoutClientId(), _ -> new Usage());
+            usage.written.add(writtenBytes);
+            usage.state.add(stateBytes);
+            allWritten.add(writtenBytes);
+        }
+    }
+}

@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.kafka;
+
+import static dev.weir.broker.group.GroupCoordinator.OFFSETS_TOPIC;
+import static dev.weir.testkit.Await.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.coordinator.CoordinatorTopic;
+import dev.weir.client.TopicDescription;
+import dev.weir.client.WeirClient;
+import dev.weir.kafka.KafkaApi;
+import dev.weir.log.disk.ReservedSpaceDisk;
+import dev.weir.log.segment.SegmentFileNames;
+import dev.weir.log.sim.SimulatedDisk;
+
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.SyncGroupResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/// Tests that groups share the reserve of a full disk. Each loopback address is one owner.
+@Timeout(120)
+class FullDiskGroupsTest {
+
+    private static final String TOPIC = "orders";
+    private static final int PARTITIONS = 50;
+    private static final Path ROOT = Path.of("/");
+    private static final long MIB = 1 << 20;
+    private static final long CAPACITY_BYTES = 1L << 32;
+    private static final int LIGHT = 1;
+
+    @TempDir private Path directory;
+    private List<SimulatedDisk> disks;
+    private TestCluster cluster;
+    private WeirClient client;
+    private Admin admin;
+
+    @AfterEach
+    void stop() {
+        disks.forEach(disk -> disk.limitTo(CAPACITY_BYTES));
+        admin.close();
+        client.close();
+        cluster.close();
+    }
+
+    @Test
+    @SuppressWarnings("removal") // The only way to commit offsets without a consumer.
+    void heavyOwnersTogetherBlockNeitherALightOneNorItsTransaction() throws Exception {
+        start(1, 60 * MIB);
+        var partition = new TopicPartition(TOPIC, 0);
+        try (var producer =
+                KafkaClientTestUtils.transactionalProducer(cluster.bootstrap(), "app", 600_000)) {
+            producer.beginTransaction();
+            producer.sendOffsetsToTransaction(
+                    Map.of(partition, new OffsetAndMetadata(7)), new ConsumerGroupMetadata("app"));
+
+            int groups = 0;
+            for (int owner = 2; owner < 22; owner++) {
+                for (int count : List.of(PARTITIONS, 1)) {
+                    Errors error;
+                    do {
+                        error = commit(owner, "heavy-" + groups++, count);
+                    } while (error == Errors.NONE);
+                    assertThat(error).isEqualTo(Errors.NOT_COORDINATOR);
+                }
+            }
+
+            assertThat(disks.getFirst().usableBytes(ROOT)).isBetween(42 * MIB, 56 * MIB);
+            assertThat(commit(LIGHT, "light", 1)).isEqualTo(Errors.NONE);
+            producer.commitTransaction();
+        }
+        var stable = new ListConsumerGroupOffsetsOptions().requireStable(true);
+        var offsets = admin.listConsumerGroupOffsets("app", stable).partitionsToOffsetAndMetadata();
+        assertThat(offsets.get().get(partition).offset()).isEqualTo(7);
+
+        disks.getFirst().limitTo(CAPACITY_BYTES);
+        await("the limit ends").until(() -> commit(2, "later", PARTITIONS) == Errors.NONE);
+    }
+
+    @Test
+    @Tag("long")
+    void largeRequestsAreAdmittedWhileTheReserveIsLow() throws Exception {
+        start(1, 47 * MIB);
+
+        assertThat(assign("classic", 500_000)).isEqualTo(Errors.NONE);
+
+        // Together they are larger than the spare space, so compaction must free it in between.
+        for (int i = 0; i < 8; i++) {
+            await("the commit is admitted")
+                    .until(() -> commit(2, "large", PARTITIONS) == Errors.NONE);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void fullFollowerLeavesTheIsrAndKeepsCoordinatingItsOwnGroups() throws Exception {
+        start(3, 38 * MIB);
+        var own = groupLedBy(1);
+        var other = groupLedBy(2);
+
+        assertThat(commit(LIGHT, own, 1)).isEqualTo(Errors.NONE);
+        assertThat(commit(2, other, PARTITIONS)).isEqualTo(Errors.NONE);
+
+        await("the follower is out of sync").until(() -> !partitionOf(other).isr().contains(1));
+        assertThat(commit(LIGHT, own, 1)).isEqualTo(Errors.NONE);
+        disks.getFirst().limitTo(CAPACITY_BYTES);
+        await("the follower is in sync").until(() -> partitionOf(other).isr().contains(1));
+    }
+
+    /// Starts a cluster in which node 1 has a full disk with `freeBytes` of its reserve left.
+    private void start(int nodes, long freeBytes) throws Exception {
+        disks = Stream.generate(SimulatedDisk::new).limit(nodes).toList();
+        disks.forEach(disk -> disk.limitTo(CAPACITY_BYTES));
+        var guarded = disks.stream().map(FullDiskGroupsTest::withReserve).toList();
+        cluster =
+                TestCluster.builder(directory)
+                        .nodes(nodes)
+                        .settings(Map.of("replica.lag.time.max.ms", "3000"))
+                        .disks(id -> guarded.get(id - 1))
+                        .start();
+        client = WeirClient.connect(cluster.bootstrap());
+        admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()));
+        cluster.createTopic(TOPIC, PARTITIONS);
+        var disk = disks.getFirst();
+        disk.limitTo(CAPACITY_BYTES - disk.usableBytes(ROOT) + freeBytes);
+        // A rejected write makes the node check the free space from now on.
+        try (var file = guarded.getFirst().create(ROOT.resolve("probe.log"))) {
+            assertThatThrownBy(() -> file.allocate(0, CAPACITY_BYTES)).hasMessageContaining("full");
+        }
+        admin.listConsumerGroupOffsets("creates-the-topic").all().get();
+        cluster.awaitMetadataSync();
+    }
+
+    private static ReservedSpaceDisk withReserve(SimulatedDisk disk) {
+        return new ReservedSpaceDisk(
+                disk,
+                64 * MIB,
+                ".wal",
+                SegmentFileNames.LOG,
+                SegmentFileNames.CLEANED,
+                SegmentFileNames.PREALLOCATED);
+    }
+
+    private TopicDescription.Partition partitionOf(String group) {
+        return client.admin()
+                .describeTopic(OFFSETS_TOPIC.name())
+                .partitions()
+                .get(CoordinatorTopic.partitionOf(group, OFFSETS_TOPIC.partitionCount()));
+    }
+
+    private String groupLedBy(int node) {
+        return IntStream.range(0, 100)
+                .mapToObj(i -> "group-" + i)
+                .filter(group -> partitionOf(group).leader().orElseThrow() == node)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private RawKafkaClient connect(int owner, String group) {
+        var coordinator = cluster.node(partitionOf(group).leader().orElseThrow());
+        return new RawKafkaClient(coordinator.port(), InetAddress.ofLiteral("127.0.0." + owner));
+    }
+
+    /// Commits `count` offsets of 4 kB each.
+    private Errors commit(int owner, String group, int count) throws IOException {
+        var topic = new OffsetCommitRequestTopic().setName(TOPIC);
+        for (int i = 0; i < count; i++) {
+            topic.partitions()
+                    .add(
+                            new OffsetCommitRequestPartition()
+                                    .setPartitionIndex(i)
+                                    .setCommittedMetadata("m".repeat(4_000)));
+        }
+        var request = new OffsetCommitRequestData().setGroupId(group).setTopics(List.of(topic));
+        try (var raw = connect(owner, group)) {
+            var response =
+                    raw.call(KafkaApi.OFFSET_COMMIT, 8, request, new OffsetCommitResponseData());
+            return Errors.forCode(response.topics().getFirst().partitions().getFirst().errorCode());
+        }
+    }
+
+    /// Joins a classic group, and sends an assignment of the given size.
+    private Errors assign(String group, int bytes) throws IOException {
+        var join =
+                new JoinGroupRequestData()
+                        .setGroupId(group)
+                        .setProtocolType("connect")
+                        .setSessionTimeoutMs(300_000)
+                        .setRebalanceTimeoutMs(300_000);
+        join.protocols().add(new JoinGroupRequestData.JoinGroupRequestProtocol().setName("any"));
+        try (var raw = connect(LIGHT, group)) {
+            var joined = raw.call(KafkaApi.JOIN_GROUP, 3, join, new JoinGroupResponseData());
+            var assignment =
+                    new SyncGroupRequestData.SyncGroupRequestAssignment()
+                            .setMemberId(joined.memberId())
+                            .setAssignment(new byte[bytes]);
+            var sync =
+                    new SyncGroupRequestData()
+                            .setGroupId(group)
+                            .setGenerationId(joined.generationId())
+                            .setMemberId(joined.memberId())
+                            .setAssignments(List.of(assignment));
+            return Errors.forCode(
+                    raw.call(KafkaApi.SYNC_GROUP, 3, sync, new SyncGroupResponseData())
+                            .errorCode());
+        }
+    }
+}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log;
+
+import java.util.UUID;
+
+/// The space that a data directory has left for `__consumer_offsets`, as of the last check of its
+/// disk (ADR 0047). The sizes are negative if other writes have taken more than that.
+///
+/// @param followerBytes what a follower may still append
+/// @param leaderBytes what a leader may still append; at least `followerBytes`
+public record DiskHeadroom(UUID directoryId, long followerBytes, long leaderBytes) {
+
+    /// The headroom of a log that is not open.
+    public static final DiskHeadroom UNLIMITED =
+            new DiskHeadroom(new UUID(0, 0), Long.MAX_VALUE, Long.MAX_VALUE);
+}
