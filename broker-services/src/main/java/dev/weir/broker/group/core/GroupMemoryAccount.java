@@ -95,9 +95,11 @@ final class GroupMemoryAccount {
         return isAdmitted;
     }
 
-    /// Returns the heap size of the state that the log stores.
+    /// Returns the heap size of the state that the log stores, without the part that is released
+    /// when the open transactions end.
     long stateBytes() {
-        return contents.heapBytes() + classic.heapBytes() + reservedBytes;
+        long lastingBytes = contents.heapBytes() - contents.temporaryBytes();
+        return lastingBytes + classic.heapBytes() + reservedBytes;
     }
 
     /// Returns how much an event may add to [#stateBytes] permanently. Temporary growth counts as

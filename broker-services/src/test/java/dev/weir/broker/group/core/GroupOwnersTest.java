@@ -367,6 +367,28 @@ class GroupOwnersTest {
         assertThat(groups.snapshot().offsets().get(partition).offset()).isEqualTo(7);
     }
 
+    @Test
+    void endedTransactionsOfTwoOwnersInOneGroupUseNoShareOfTheDisk() {
+        lowerDiskReserve();
+        var first = new TransactionFixture(groups, 1);
+        var second = new TransactionFixture(groups, 2);
+
+        for (int i = 1; i <= 2_000; i++) {
+            long offset = i;
+            groups.nowMs += 1_000;
+            groups.owner = ResourceOwner.address("10.0.0.1", "app");
+            assertAdmitted(() -> first.send(NO_MEMBER, partition("t", 0), offset));
+            groups.owner = ResourceOwner.address("10.0.0.2", "app");
+            assertAdmitted(() -> second.send(NO_MEMBER, partition("t", 1), offset));
+            first.commit();
+            second.commit();
+        }
+
+        assertThat(groups.snapshot().offsets().values())
+                .extracting(CommittedOffset::offset)
+                .containsExactly(2_000L, 2_000L);
+    }
+
     private void lowerDiskReserve() {
         groups.failOver(new GroupMemoryBudget(Long.MAX_VALUE));
         groups.diskHeadroomBytes = 5 << 20;
