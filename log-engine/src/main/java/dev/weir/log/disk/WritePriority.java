@@ -13,12 +13,13 @@ public enum WritePriority {
     COPY(4),
     /// A follower's append to `__consumer_offsets`.
     GROUP_STATE(6),
-    /// A follower's append to `__transaction_state`.
-    TRANSACTION_STATE(7),
     /// A leader's append to `__consumer_offsets`.
     GROUP_COORDINATOR(8),
+    /// A follower's append to `__transaction_state`. It ranks above all writes of groups, because
+    /// no transaction can end unless followers store the decision.
+    TRANSACTION_STATE(9),
     /// A leader's append to `__transaction_state`.
-    TRANSACTION_COORDINATOR(9),
+    TRANSACTION_COORDINATOR(10),
     /// An append of transaction markers. Each needs an earlier record of its transaction.
     MARKER(11),
     /// The compaction of a coordinator's log, which gives space back to the reserve.
@@ -44,7 +45,7 @@ public enum WritePriority {
 
     /// Returns the priority that an append of this kind has at the leader. A coordinator does not
     /// know the disks of its followers, so what it sends must not take the space of their nodes'
-    /// own coordinators.
+    /// own coordinators of the same kind.
     public WritePriority atLeader() {
         return switch (this) {
             case GROUP_STATE -> GROUP_COORDINATOR;
