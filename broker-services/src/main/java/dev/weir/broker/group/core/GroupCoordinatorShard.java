@@ -114,7 +114,7 @@ public final class GroupCoordinatorShard
         groups.values().forEach(group -> group.onLoaded(time, pending));
         onMetadataChanged(current, time);
         if (groups.values().stream().anyMatch(Group::hasPendingOffsets)) {
-            transactions(time).recover(groups);
+            transactions(time).recover(groups, time);
         }
     }
 
@@ -197,6 +197,9 @@ public final class GroupCoordinatorShard
         image = current;
         configs = current.configs();
         offsetsRetentionMs = settings.effectiveOffsetsRetentionMs(current);
+        if (transactions != null) {
+            transactions.onMetadataChanged();
+        }
         if (topicsChanged) {
             groups.values().forEach(Group::onTopicsChanged);
             dirtyGroups.addAll(groups.keySet());

@@ -109,7 +109,8 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
     }
 
     /// Continues the transactions that have pending offsets in the replayed log.
-    void recover(SortedMap<String, Group> loaded) {
+    void recover(SortedMap<String, Group> loaded, CoordinatorTimestamp now) {
+        time = now;
         var open = new TreeSet<ProducerIdentity>();
         loaded.forEach(
                 (name, group) -> {
@@ -168,6 +169,12 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         if (isBelowMinIsr(image)) {
             participant.postpone(outcomes, now.nowMs()).ifPresent(this::sendProvisionally);
         }
+    }
+
+    /// Forgets the provisional acknowledgements once the log is confirmed. It then has everything
+    /// that was committed before them, even if the ISR shrinks again.
+    void onMetadataChanged() {
+        hasAcknowledgedProvisionally = hasAcknowledgedProvisionally && mayHaveLostRecords();
     }
 
     private static boolean isPlainFetch(Input input) {
