@@ -146,7 +146,7 @@ final class ShardRuntime<
         requestTick.run();
     }
 
-    /// Shows the event of a node to a shard that is not active, unless it is closed.
+    /// Passes a message from another node to a shard that is still loading.
     void onEventWhileLoading(E event) {
         runUnlessClosed(
                 () -> {

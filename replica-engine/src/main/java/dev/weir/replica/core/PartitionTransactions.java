@@ -259,7 +259,9 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
     /// Lets an initialization complete as if the partition had no leader. This leader must be
     /// unable to report a last stable offset until the acknowledged transactions have ended.
     ///
-    /// With enough replicas the wait is short, and lets the previous leader learn of the election.
+    /// Sends nothing if the ISR has its minimum size. The initialization then waits for the markers
+    /// to commit, which gives the previous leader time to learn of the election. Until it does, it
+    /// could give the restarted application a last stable offset from before its last commit.
     private void sendProvisionally(TransactionMessage.Acknowledgement acknowledgement) {
         var committed = context.committed();
         if (committed.isr().size() < committed.minIsr(context.config())) {

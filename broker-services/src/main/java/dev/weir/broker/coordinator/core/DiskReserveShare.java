@@ -13,10 +13,13 @@ import java.util.Map;
 /// heaviest owner is refused first. Its usage is what it has written recently, and for a request
 /// that adds state also the state that it has added, which compaction cannot free.
 ///
-/// | A request is admitted if | Space |
-/// |---|---|
-/// | It takes at most 1/2, and the usage is at most 1/8 | Spare: what followers can store too |
-/// | Together with the usage it takes at most 1/256 | All that the leader can store |
+/// A follower stops appending while a leader on the same disk still has space. A request is
+/// admitted in either of two cases:
+///
+/// - It takes at most 1/2 of the *spare* space, and its owner's usage is at most 1/8 of it. Spare
+///   space is what a follower could still append, less a margin and all owners' recent writes.
+/// - Its owner is *light*: request and usage together take at most 1/256 of what a leader can still
+///   append, less a margin, or at most 8 KiB.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 public final class DiskReserveShare {
@@ -27,6 +30,14 @@ public final class DiskReserveShare {
     private static final int REQUEST_DIVISOR = 2;
     private static final int USAGE_DIVISOR = 8;
     private static final int LIGHT_USAGE_DIVISOR = 256;
+
+    /// The margin of the spare space, as a fraction of the space that only a leader may use. It
+    /// lets followers whose disks are equally full still store the writes of light owners.
+    private static final double SPARE_MARGIN_FRACTION = 0.5;
+
+    /// The margin that light owners leave, as a fraction of the space that only a leader may use.
+    /// It is for the writes that are never refused, such as the end of a transaction.
+    private static final double LIGHT_MARGIN_FRACTION = 0.125;
 
     /// A light owner's share when nothing is left. Its writes then wait for space, and its reads
     /// are served without the record that confirms the leadership.
@@ -108,10 +119,10 @@ public final class DiskReserveShare {
         var usage = byOwner.get(owner.withoutClientId());
         double usedBytes =
                 usage == null ? 0 : usage.written.get() + (addsState ? usage.state.get() : 0);
-        // The margins are for light owners on full followers, and for what is never refused.
         long leaderOnlyBytes = leaderBytes - followerBytes;
-        double spareBytes = followerBytes - leaderOnlyBytes / 2.0 - allWritten.get();
-        double lastBytes = leaderBytes - leaderOnlyBytes / 8.0;
+        double spareBytes =
+                followerBytes - leaderOnlyBytes * SPARE_MARGIN_FRACTION - allWritten.get();
+        double lastBytes = leaderBytes - leaderOnlyBytes * LIGHT_MARGIN_FRACTION;
         return (bytes <= spareBytes / REQUEST_DIVISOR && usedBytes <= spareBytes / USAGE_DIVISOR)
                 || usedBytes + bytes <= Math.max(MIN_LIGHT_BYTES, lastBytes / LIGHT_USAGE_DIVISOR);
     }
