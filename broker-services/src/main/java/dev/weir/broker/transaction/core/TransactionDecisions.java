@@ -23,6 +23,10 @@ final class TransactionDecisions {
     /// work.
     private static final long IDLE_WRITE_MS = 30_000;
 
+    /// The same for a legacy client. After a failover, its next transaction would wait for the same
+    /// acknowledgements again, even from a participant that can no longer commit.
+    private static final long LEGACY_IDLE_WRITE_MS = 100;
+
     private static final long NEVER = Long.MAX_VALUE;
 
     private final ShardContext context;
@@ -186,7 +190,8 @@ final class TransactionDecisions {
         var remaining = state.outcomesAfter(participants.minAcknowledgedSequence());
         if (remaining.size() < state.outcomes().size() || participants.hasUnwrittenTombstones()) {
             state = state.withOutcomes(remaining);
-            idleWriteAtMs = nowMs() + IDLE_WRITE_MS;
+            idleWriteAtMs =
+                    nowMs() + (state.phase().isLegacy() ? LEGACY_IDLE_WRITE_MS : IDLE_WRITE_MS);
         }
         scheduleResend();
     }

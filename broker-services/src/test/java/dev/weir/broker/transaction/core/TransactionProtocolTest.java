@@ -392,6 +392,21 @@ class TransactionProtocolTest {
     }
 
     @Test
+    void newCoordinatorDoesNotWaitForTheParticipantsOfACompletedLegacyTransaction() {
+        cluster.canRetry = false;
+        var identity = cluster.init();
+        cluster.add(identity, 1, first);
+        first.produce(identity, "a");
+        cluster.endLegacy(identity, 1, true);
+        cluster.advance(100);
+
+        first.isReachable = false;
+        cluster.failOver();
+
+        assertThat(cluster.add(identity, 2, second)).isInstanceOf(TransactionResult.Done.class);
+    }
+
+    @Test
     void delayedLegacyAddDoesNotTurnARetriedCommitIntoAnAbort() {
         var identity = cluster.init();
         // The request on connection 1 is delayed, so the client repeats it on connection 2.
