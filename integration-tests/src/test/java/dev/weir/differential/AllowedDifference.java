@@ -31,7 +31,8 @@ enum AllowedDifference {
     MIXED_GROUP(
             d ->
                     d.has(MembershipRequestGenerator.MIXED, JsonNode::asBoolean)
-                            && d.weirFails(Errors.COORDINATOR_LOAD_IN_PROGRESS)),
+                            && d.is(ApiKeys.JOIN_GROUP)
+                            && d.path().equals("generation_id")),
 
     // Clusters.
     AUTOMATIC_CREATION(

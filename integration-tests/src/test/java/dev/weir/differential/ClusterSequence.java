@@ -121,10 +121,11 @@ final class ClusterSequence implements AutoCloseable {
 
     private static boolean isRetried(GeneratedRequest request, Errors error) {
         return switch (error) {
-            case NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, NOT_ENOUGH_REPLICAS -> true;
-            // A member of the other protocol gets this for as long as the group has members.
-            case COORDINATOR_LOAD_IN_PROGRESS ->
-                    !request.body().path(MembershipRequestGenerator.MIXED).asBoolean();
+            case NOT_COORDINATOR,
+                    COORDINATOR_NOT_AVAILABLE,
+                    COORDINATOR_LOAD_IN_PROGRESS,
+                    NOT_ENOUGH_REPLICAS ->
+                    true;
             case CONCURRENT_TRANSACTIONS ->
                     switch (request.api()) {
                         // kafkajs, which sends versions 0 and 1, does not repeat these.

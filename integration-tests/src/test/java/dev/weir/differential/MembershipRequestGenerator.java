@@ -236,8 +236,13 @@ final class MembershipRequestGenerator {
             broker.symbols().set(EPOCH, tree(0));
             broker.symbols().set(OWNED, list());
         }
-        var request = new GeneratedRequest(HEARTBEAT, 1, identify().put(MIXED, isMixed));
-        cluster.compare(request, broker -> heartbeat(broker, request));
+        cluster.compare(
+                new GeneratedRequest(HEARTBEAT, 1, identify().put(MIXED, isMixed)),
+                this::heartbeat);
+        if (isMixed) {
+            // The classic member never rejoins, so this one would wait for its partitions.
+            throw new RequestSequence.DivergedException();
+        }
         // The default session could expire while the sequence waits for the others of its round.
         configureSession(LONG_TIMEOUT_MS, LONG_INTERVAL_MS);
     }
@@ -284,11 +289,9 @@ final class MembershipRequestGenerator {
 
     /// Sends a full heartbeat, adopts its assignment, and returns the rest of the response.
     private ObjectNode heartbeat(BrokerClient broker) {
-        return heartbeat(broker, new GeneratedRequest(HEARTBEAT, 1, identify()));
-    }
-
-    private ObjectNode heartbeat(BrokerClient broker, GeneratedRequest request) {
-        var response = ClusterSequence.call(broker, coordinator, request);
+        var response =
+                ClusterSequence.call(
+                        broker, coordinator, new GeneratedRequest(HEARTBEAT, 1, identify()));
         if (firstError(response) == Errors.NONE) {
             broker.symbols().set(EPOCH, response.path("member_epoch"));
             if (response.hasNonNull("assignment")) {

@@ -124,7 +124,8 @@ final class SimClassicMember implements SimulationEngine.Process {
                                                 self,
                                                 "sim",
                                                 true,
-                                                true)),
+                                                true,
+                                                _ -> true)),
                         effect -> {
                             if (attempt == currentAttempt) {
                                 onJoinResponse(((GroupEffect.ClassicReply) effect).response());

@@ -144,8 +144,10 @@ public final class GroupApiErrors {
                     ApiError.of(
                             ErrorReason.GROUP_NOT_EMPTY,
                             name
-                                    + " has members that use Kafka's classic group protocol; stop"
-                                    + " them first, or choose another group");
+                                    + " has members that use Kafka's classic group protocol and"
+                                    + " cannot share it: they are not consumers, their assignor has"
+                                    + " user data, or the feature level is below 8; stop them"
+                                    + " first, or choose another group");
         };
     }
 

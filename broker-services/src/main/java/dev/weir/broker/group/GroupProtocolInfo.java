@@ -12,6 +12,9 @@ import dev.weir.broker.group.core.GroupSnapshot;
 public record GroupProtocolInfo(boolean isClassic, String protocolType, String protocol) {
 
     static GroupProtocolInfo of(GroupSnapshot group) {
+        if (group.isConsumerProtocol()) {
+            return new GroupProtocolInfo(false, "", "");
+        }
         return new GroupProtocolInfo(
                 group.isClassic(),
                 group.classic().protocolType(),

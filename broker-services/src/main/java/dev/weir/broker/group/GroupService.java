@@ -279,13 +279,13 @@ public final class GroupService {
     /// Joins a classic group (JoinGroup). The response may be delayed until the slowest member has
     /// joined.
     ///
-    /// @param request creates the request from the call id
+    /// @param request creates the request from the call id and the caller's permission
     /// @param registerOnDisconnect receives a task to run when the caller's connection closes,
     ///   however much later. The task keeps the group from waiting for a member that cannot have
     ///   received its response
     public CompletableFuture<ClassicResponse> join(
             String group,
-            LongFunction<ClassicRequest> request,
+            BiFunction<Long, Predicate<String>, ClassicRequest.Join> request,
             RequestContext caller,
             Consumer<Runnable> registerOnDisconnect) {
         return submitClassic(
@@ -300,7 +300,7 @@ public final class GroupService {
                                         router.submit(
                                                 group, caller, callId, Retry.ALWAYS, _ -> closed);
                             });
-                    return request.apply(callId);
+                    return request.apply(callId, router.mayDescribe(caller));
                 },
                 caller);
     }

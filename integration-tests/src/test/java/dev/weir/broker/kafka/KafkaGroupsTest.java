@@ -38,7 +38,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.time.Duration;
@@ -111,37 +110,6 @@ class KafkaGroupsTest {
                         each.commitSync();
                     }
                 });
-    }
-
-    @ParameterizedTest
-    @CsvSource({"classic, consumer", "consumer, classic"})
-    void rollingRestartChangesTheProtocol(String before, String after) throws Exception {
-        var topic = "change-to-" + after;
-        fill(topic, 0, 20);
-        var read = new ArrayList<String>();
-        try (var restarted = consumer(after, topic, Map.of())) {
-            try (var old = consumer(before, topic, Map.of())) {
-                old.subscribe(List.of(topic));
-                pollUntil(List.of(old), read, () -> read.size() >= 20);
-                restarted.subscribe(List.of(topic));
-                fill(topic, 20, 40);
-
-                // Fewer than eight requests precede the first join.
-                pollUntil(List.of(old, restarted), read, () -> responseCount(restarted) > 8);
-            }
-            fill(topic, 40, 60);
-            pollUntil(List.of(restarted), read, () -> read.size() >= 60);
-        }
-
-        assertThat(read).hasSize(60).doesNotHaveDuplicates();
-    }
-
-    private static double responseCount(Consumer<?, ?> consumer) {
-        return consumer.metrics().values().stream()
-                .filter(metric -> metric.metricName().group().equals("consumer-metrics"))
-                .filter(metric -> metric.metricName().name().equals("response-total"))
-                .mapToDouble(metric -> (double) metric.metricValue())
-                .sum();
     }
 
     /// Only one of the three nodes is the coordinator. The other two must return an error.

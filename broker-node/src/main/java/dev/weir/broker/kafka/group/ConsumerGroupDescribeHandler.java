@@ -25,12 +25,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /// Handles `ConsumerGroupDescribe`: describes groups that use the consumer protocol (KIP-848), in
 /// which the coordinator assigns partitions.
 record ConsumerGroupDescribeHandler(GroupService groups)
         implements KafkaApiHandler<ConsumerGroupDescribeRequestData> {
 
+    private static final byte CLASSIC = 0;
     private static final byte CONSUMER = 1;
 
     @Override
@@ -70,6 +72,10 @@ record ConsumerGroupDescribeHandler(GroupService groups)
                         .max()
                         // An empty group had members before, so its epoch is not 0.
                         .orElse(1);
+        var classicIds =
+                group.classic().members().stream()
+                        .map(member -> member.state().memberId())
+                        .collect(Collectors.toSet());
         var described = new DescribedGroup();
         if (request.includeAuthorizedOperations()) {
             described.setAuthorizedOperations(
@@ -84,11 +90,12 @@ record ConsumerGroupDescribeHandler(GroupService groups)
                 .setAssignorName(group.assignor() == AssignmentStrategy.RANGE ? "range" : "uniform")
                 .setMembers(
                         group.members().stream()
-                                .map(member -> member(member, visible.topicNames()))
+                                .map(member -> member(member, visible.topicNames(), classicIds))
                                 .toList());
     }
 
-    private static Member member(GroupSnapshot.Member snapshot, Map<UUID, String> names) {
+    private static Member member(
+            GroupSnapshot.Member snapshot, Map<UUID, String> names, Set<String> classicIds) {
         var member = snapshot.state();
         var subscription = member.subscription();
         return new Member()
@@ -105,7 +112,7 @@ record ConsumerGroupDescribeHandler(GroupService groups)
                 .setSubscribedTopicRegex(subscription.pattern())
                 .setAssignment(assignment(member.ownership().keySet(), names))
                 .setTargetAssignment(assignment(snapshot.target(), names))
-                .setMemberType(CONSUMER);
+                .setMemberType(classicIds.contains(member.memberId()) ? CLASSIC : CONSUMER);
     }
 
     private static Assignment assignment(Set<TopicIdPartition> owned, Map<UUID, String> names) {

@@ -2,6 +2,7 @@
 package dev.weir.broker.kafka.group;
 
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.error.Failures;
 import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.AssignmentStrategy;
 import dev.weir.broker.group.core.GroupEffect;
@@ -118,10 +119,9 @@ record ConsumerGroupHeartbeatHandler(GroupService groups)
             return errorResponse(Errors.FENCED_INSTANCE_ID);
         }
         if (GroupErrorMapper.hasReason(failure, ErrorReason.GROUP_NOT_EMPTY)) {
-            return errorResponse(Errors.COORDINATOR_LOAD_IN_PROGRESS)
-                    .setErrorMessage(
-                            "The group has members with group.protocol=classic;"
-                                    + " this consumer can join when they have left.");
+            // The group's classic members cannot share it.
+            return errorResponse(Errors.GROUP_ID_NOT_FOUND)
+                    .setErrorMessage(Failures.unwrap(failure).getMessage());
         }
         return errorResponse(GroupErrorMapper.ofGroupOrTopic(failure));
     }

@@ -25,7 +25,6 @@ final class GroupErrorMapper {
             case GROUP_FULL, COORDINATOR_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
             case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
             case MEMBER_EPOCH_REQUIRED -> Errors.UNSUPPORTED_VERSION;
-            case PROTOCOL_CHANGE_PENDING -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
             case NOT_COORDINATOR -> Errors.NOT_COORDINATOR;
         };
     }

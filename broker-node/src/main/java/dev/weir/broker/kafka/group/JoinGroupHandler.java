@@ -40,14 +40,15 @@ record JoinGroupHandler(GroupService groups) implements KafkaApiHandler<JoinGrou
         var _ =
                 groups.join(
                                 request.groupId(),
-                                requestId ->
+                                (requestId, mayDescribe) ->
                                         new ClassicRequest.Join(
                                                 requestId,
                                                 newMemberId,
                                                 member,
                                                 request.protocolType(),
                                                 call.version() >= FIRST_REQUIRING_MEMBER_ID,
-                                                call.version() >= FIRST_WITH_SKIP_ASSIGNMENT),
+                                                call.version() >= FIRST_WITH_SKIP_ASSIGNMENT,
+                                                mayDescribe),
                                 call.caller(),
                                 connection::setOnClose)
                         .thenApply(result -> response(result, request, call.version()))

@@ -33,6 +33,7 @@ final class AssignmentReconciler {
     private final Supplier<GroupConfig> config;
     private final PersistentGroupState contents;
     private final MemberSessions sessions;
+    private final ClassicOwnership classicOwnership;
     private final PatternPermissions permissions;
     private Map<String, SortedSet<TopicIdPartition>> target = Map.of();
     private boolean isTargetStale = true;
@@ -51,7 +52,9 @@ final class AssignmentReconciler {
             String group,
             Supplier<GroupConfig> config,
             PersistentGroupState contents,
-            MemberSessions sessions) {
+            MemberSessions sessions,
+            ClassicOwnership classicOwnership) {
+        this.classicOwnership = classicOwnership;
         this.config = config;
         this.group = group;
         this.contents = contents;
@@ -85,6 +88,16 @@ final class AssignmentReconciler {
         return isPending;
     }
 
+    /// Returns whether a new target assignment is due or postponed.
+    boolean isTargetStale() {
+        return isTargetStale;
+    }
+
+    /// Returns whether no member of any protocol may be reading a partition.
+    boolean isUnowned(TopicIdPartition partition) {
+        return contents.owner(partition).isEmpty() && !classicOwnership.mayOwn(partition);
+    }
+
     /// Returns all partitions in the target assignment.
     SortedSet<TopicIdPartition> subscribed() {
         var subscribed = new TreeSet<TopicIdPartition>();
@@ -105,11 +118,12 @@ final class AssignmentReconciler {
         }
         if (isTargetStale && nowMs >= nextTargetMs.orElse(nowMs)) {
             permissions.update(image, contents.members());
-            var next = TargetAssignmentBuilder.build(image, contents.members(), permissions::of);
+            var members = classicOwnership.membersToAssign();
+            var next = TargetAssignmentBuilder.build(image, members, permissions::of);
             int count = next.values().stream().mapToInt(Set::size).sum();
             boolean isReserved = tryReserve.test(count);
             if (!isReserved) {
-                removeNewPartitions(next);
+                removeNewPartitions(next, members);
             }
             setRefusedCount(isReserved ? 0 : count, nowMs);
             target = next;
@@ -121,14 +135,15 @@ final class AssignmentReconciler {
         }
     }
 
-    private void removeNewPartitions(Map<String, SortedSet<TopicIdPartition>> next) {
+    private void removeNewPartitions(
+            Map<String, SortedSet<TopicIdPartition>> next, List<MemberState> members) {
         var before = subscribed();
+        members.forEach(member -> before.addAll(member.ownership().keySet()));
         for (var partitions : next.values()) {
             // After a failover, only its offset shows a partition that is between two owners.
             partitions.removeIf(
                     partition ->
                             !before.contains(partition)
-                                    && contents.owner(partition).isEmpty()
                                     && !contents.offsets().containsKey(partition));
         }
     }
@@ -208,7 +223,7 @@ final class AssignmentReconciler {
                                 ? entry.revokedAt(epoch)
                                 : entry);
         for (var partition : memberTarget) {
-            if (contents.owner(partition).isEmpty()
+            if (isUnowned(partition)
                     && !contents.isPending(partition)
                     && !permissions.isUnverified(member)) {
                 ownership.put(partition, OwnershipEpochs.assignedAt(epoch));
@@ -226,6 +241,11 @@ final class AssignmentReconciler {
             return memberTarget;
         }
         return isTargetStale ? member.assigned() : Collections.emptySortedSet();
+    }
+
+    /// Returns the target assignment of a classic member.
+    SortedSet<TopicIdPartition> targetOfClassic(String memberId) {
+        return target.getOrDefault(memberId, Collections.emptySortedSet());
     }
 
     /// Returns whether the member may still be assigned more partitions.

@@ -2,6 +2,7 @@
 package dev.weir.broker.group.core;
 
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.group.classic.core.ClassicGroup;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
@@ -27,7 +28,8 @@ import java.util.function.Supplier;
 ///
 /// Members whose target does not change are not notified. A partition changes owner only after its
 /// old owner has acknowledged the revocation, left, or been removed. A member either holds a stream
-/// open or sends heartbeats ([HeartbeatMembers]).
+/// open or sends heartbeats ([HeartbeatMembers]). The target assignment also covers the group's
+/// classic members, if it has any ([ClassicMemberReconciler]).
 ///
 /// **Invariant:** a partition has one owner at a time, and commits from an earlier period of
 /// ownership are rejected. See [PersistentGroupState] and [OwnershipEpochs].
@@ -42,16 +44,24 @@ final class ConsumerGroup {
     private final AssignmentReconciler reconciliation;
     private final InitialPartitionCountTracker initialCounts;
     private final HeartbeatMembers heartbeatMembers;
+    private final ClassicOwnership classicOwnership;
+    private final ClassicMemberReconciler classicMembers;
 
     ConsumerGroup(
             String name,
             GroupCoordinatorSettings settings,
             Supplier<GroupConfig> config,
-            PersistentGroupState contents) {
+            PersistentGroupState contents,
+            ClassicGroup classic) {
         this.name = name;
         this.settings = settings;
         this.contents = contents;
-        this.reconciliation = new AssignmentReconciler(name, config, contents, sessions);
+        this.classicOwnership = new ClassicOwnership(contents, classic);
+        this.reconciliation =
+                new AssignmentReconciler(name, config, contents, sessions, classicOwnership);
+        this.classicMembers =
+                new ClassicMemberReconciler(
+                        name, contents, classic, classicOwnership, reconciliation);
         this.initialCounts = new InitialPartitionCountTracker(name, contents);
         this.heartbeatMembers =
                 new HeartbeatMembers(name, config, contents, sessions, reconciliation);
@@ -147,12 +157,16 @@ final class ConsumerGroup {
                         .isPresent()) {
             return true;
         }
-        boolean isTaken =
-                contents.members().stream()
-                        .anyMatch(member -> member.instanceId().equals(instanceId));
-        var error = isTaken ? GroupError.MEMBER_MOVED : GroupError.UNKNOWN_MEMBER;
+        var error = hasInstance(instanceId) ? GroupError.MEMBER_MOVED : GroupError.UNKNOWN_MEMBER;
         result.addEffect(new GroupEffect.StatusResponse(callId, Optional.of(error)));
         return false;
+    }
+
+    /// Returns whether a static member has this instance id.
+    boolean hasInstance(String instanceId) {
+        return !instanceId.isEmpty()
+                && contents.members().stream()
+                        .anyMatch(member -> member.instanceId().equals(instanceId));
     }
 
     private void leave(
@@ -327,7 +341,7 @@ final class ConsumerGroup {
         reconciliation.invalidateTarget();
     }
 
-    /// Removes a member at an administrator's request.
+    /// Removes a member at an administrator's request, or because a classic member replaces it.
     ///
     /// @return whether the member existed
     boolean removeByAdmin(ClassicRequest.MemberIdentity identity, CoordinatorResult result) {
@@ -426,7 +440,7 @@ final class ConsumerGroup {
             var owned = member.ownership().get(partition);
             boolean isAllowed =
                     owned == null
-                            ? mayCommitUnowned && contents.owner(partition).isEmpty()
+                            ? mayCommitUnowned && reconciliation.isUnowned(partition)
                             : owned.assignedEpoch() <= identity.generation();
             if (!isAllowed) {
                 return Optional.of(GroupError.NOT_OWNER);
@@ -444,8 +458,11 @@ final class ConsumerGroup {
                             .flatMap(contents::member)
                             .filter(owner -> owner.epoch() > 0)
                             .isPresent();
-            if ((!isAssigned && !contents.members().isEmpty())
-                    || image.topics().topic(partition.topicId()).isEmpty()) {
+            boolean mayHaveWaited =
+                    !isAssigned
+                            && !contents.members().isEmpty()
+                            && !classicOwnership.mayOwn(partition);
+            if (mayHaveWaited || image.topics().topic(partition.topicId()).isEmpty()) {
                 reconciliation.markPending();
             }
         }
@@ -468,6 +485,15 @@ final class ConsumerGroup {
                                     reconciliation.targetOf(member));
                         })
                 .toList();
+    }
+
+    /// Returns the snapshot of a classic member of a mixed group, with its target assignment.
+    GroupSnapshot.Member withTarget(GroupSnapshot.Member member) {
+        return new GroupSnapshot.Member(
+                member.state(),
+                member.isConnected(),
+                member.removedAtMs(),
+                reconciliation.targetOf(member.state()));
     }
 
     /// Returns all partitions that members subscribe to.
@@ -513,8 +539,10 @@ final class ConsumerGroup {
             GroupMemoryAccount memory,
             CoordinatorResult result) {
         initialCounts.update(image, memory::hasRoomFor, result);
+        classicMembers.update(image);
         reconciliation.updateTarget(image, time.nowMs(), memory::tryReservePartitions);
         heartbeatMembers.releaseUnused(image, result);
+        classicMembers.reconcile(image, time.nowMs(), memory, result);
         if (reconciliation.isPending()) {
             removeOffsetsOfDeletedTopics(image, result);
             reconciliation.reconcile(image, result);

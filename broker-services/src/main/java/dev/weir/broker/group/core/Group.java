@@ -4,9 +4,8 @@ package dev.weir.broker.group.core;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.classic.core.ClassicGroup;
 import dev.weir.broker.group.classic.core.ClassicGroupError;
-import dev.weir.broker.group.classic.core.ClassicRequest;
+import dev.weir.broker.group.classic.core.ClassicGroupState;
 import dev.weir.broker.group.classic.core.ClassicResponse;
-import dev.weir.broker.group.classic.core.ConsumerProtocolParser;
 import dev.weir.broker.group.classic.core.Generation;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
@@ -27,8 +26,8 @@ import java.util.function.Supplier;
 
 /// The state of one consumer group: its members, and its committed and pending offsets.
 ///
-/// The members use either server-side assignment ([ConsumerGroup]) or Kafka's classic protocol
-/// ([ClassicGroup]), never both at once. The first member to join an empty group determines which.
+/// The members use server-side assignment ([ConsumerGroup]) or Kafka's classic protocol
+/// ([ClassicGroup]). While there are both kinds, the coordinator assigns the partitions of all.
 ///
 /// Not thread-safe: driven by its [GroupCoordinatorShard].
 final class Group {
@@ -66,8 +65,8 @@ final class Group {
             GroupMemoryBudget memory) {
         this.name = name;
         this.offsetsRetentionMs = offsetsRetentionMs;
-        this.consumers = new ConsumerGroup(name, settings, config, contents);
-        this.classic = new ClassicGroup(settings.classic());
+        this.classic = new ClassicGroup(settings.classic(), () -> !contents.members().isEmpty());
+        this.consumers = new ConsumerGroup(name, settings, config, contents, classic);
         this.footprint = new GroupMemoryAccount(name, memory, contents, consumers, classic);
     }
 
@@ -142,22 +141,9 @@ final class Group {
         }
         var before = membership();
         switch (event) {
-            case GroupEvent.Joined joined when !classic.isEmpty() ->
-                    result.addEffect(
-                            new GroupEffect.StreamEnded(
-                                    joined.stream(), GroupError.WRONG_GROUP_TYPE));
-            case GroupEvent.Heartbeat heartbeat when !classic.isEmpty() ->
-                    respond(
-                            heartbeat.callId(),
-                            Optional.of(refusalInClassicGroup(heartbeat)),
-                            result);
-            case GroupEvent.ConsumerEvent request -> {
-                consumers.handle(request, time, result);
-                if (!contents.members().isEmpty()) {
-                    classic.clearGeneration(new ClassicOutputAdapter(name, contents, result));
-                }
-            }
-            case GroupEvent.Classic(var request) -> handleClassic(request, time, result);
+            case GroupEvent.ConsumerEvent request ->
+                    dispatcher(image).handle(request, time, result);
+            case GroupEvent.Classic(var request) -> dispatcher(image).handle(request, time, result);
             case GroupEvent.OffsetCommit request -> commitOffsets(request, image, result);
             case GroupEvent.TransactionalCommit request -> {
                 // A read that has waited for the previous transaction must not see this one.
@@ -189,6 +175,10 @@ final class Group {
             respondToReads(image, result);
         }
         footprint.update(hasNoState(), caller);
+    }
+
+    private MemberRequestDispatcher dispatcher(ClusterImage image) {
+        return new MemberRequestDispatcher(name, contents, consumers, classic, image);
     }
 
     /// Returns the rules for the group's pending offsets.
@@ -290,58 +280,11 @@ final class Group {
         }
         // Any member will do: this matters only when the last one leaves.
         boolean usesHeartbeats = contents.members().iterator().next().client().usesHeartbeats();
-        return usesHeartbeats ? Membership.HEARTBEATS : Membership.STREAMS;
+        return usesHeartbeats || !classic.isEmpty() ? Membership.HEARTBEATS : Membership.STREAMS;
     }
 
     private boolean hasMembers() {
         return !contents.members().isEmpty() || !classic.isEmpty();
-    }
-
-    private void handleClassic(
-            ClassicRequest request, CoordinatorTimestamp time, CoordinatorResult result) {
-        var output = new ClassicOutputAdapter(name, contents, result);
-        if (contents.members().isEmpty()) {
-            classic.handle(request, time.nowMs(), output);
-        } else if (request instanceof ClassicRequest.Leave(long callId, var members)) {
-            output.respond(
-                    callId,
-                    new ClassicResponse.Left(
-                            members.stream()
-                                    .map(
-                                            identity ->
-                                                    consumers.removeByAdmin(identity, result)
-                                                            ? Optional.<ClassicGroupError>empty()
-                                                            : Optional.of(
-                                                                    ClassicGroupError
-                                                                            .UNKNOWN_MEMBER))
-                                    .toList()));
-        } else if (!(request instanceof ClassicRequest.ConnectionClosed)) {
-            output.respond(
-                    request.callId(),
-                    new ClassicResponse.Rejected(refusalInConsumerGroup(request)));
-        }
-    }
-
-    /// A group has one protocol at a time. So that a rolling restart can change `group.protocol`, a
-    /// Kafka consumer of the other protocol repeats its join until the last member has left.
-    private ClassicGroupError refusalInConsumerGroup(ClassicRequest request) {
-        boolean isProtocolChange =
-                request instanceof ClassicRequest.Join join
-                        && join.protocolType().equals(ConsumerProtocolParser.PROTOCOL_TYPE)
-                        && contents.members().stream()
-                                .anyMatch(member -> member.client().usesHeartbeats());
-        return isProtocolChange
-                ? ClassicGroupError.PROTOCOL_CHANGE_PENDING
-                : ClassicGroupError.WRONG_GROUP_TYPE;
-    }
-
-    /// Like [#refusalInConsumerGroup], for the other direction. The consumer repeats its join after
-    /// [GroupError#WRONG_GROUP_TYPE].
-    private GroupError refusalInClassicGroup(GroupEvent.Heartbeat heartbeat) {
-        if (classic.hasMembers() && !classic.isForConsumers()) {
-            return GroupError.UNKNOWN_GROUP;
-        }
-        return heartbeat.epoch() == 0 ? GroupError.WRONG_GROUP_TYPE : GroupError.UNKNOWN_MEMBER;
     }
 
     private void commitOffsets(
@@ -354,7 +297,7 @@ final class Group {
         Optional<ClassicGroupError> error;
         if (!request.supportsMemberEpoch() && contents.member(identity.memberId()).isPresent()) {
             error = Optional.of(ClassicGroupError.MEMBER_EPOCH_REQUIRED);
-        } else if (!contents.members().isEmpty()) {
+        } else if (!contents.members().isEmpty() && !classic.hasMember(identity.memberId())) {
             var fenced = consumers.commitOffsets(identity, offsets, result);
             fenced.ifPresent(rejected::addAll);
             error =
@@ -456,7 +399,9 @@ final class Group {
     GroupSnapshot snapshot(ClusterImage image) {
         var classicSnapshot = classic.snapshot();
         var view = new ClassicGroupView(classicSnapshot, image);
-        boolean isClassic = !classicSnapshot.members().isEmpty();
+        boolean isClassic = classic.hasMembers() && contents.members().isEmpty();
+        var members = new ArrayList<>(consumers.memberSnapshots());
+        view.members().forEach(each -> members.add(isClassic ? each : consumers.withTarget(each)));
         var positions = new TreeMap<>(contents.offsets());
         positions.values().removeIf(offset -> !offset.isPosition());
         var oldestPending = new TreeMap<TopicIdPartition, PendingOffset>();
@@ -464,7 +409,7 @@ final class Group {
         return new GroupSnapshot(
                 name,
                 TargetAssignmentBuilder.selectAssignor(contents.members()),
-                isClassic ? view.members() : consumers.memberSnapshots(),
+                members,
                 isClassic ? view.subscribed() : consumers.subscribed(),
                 positions,
                 oldestPending,
@@ -498,10 +443,17 @@ final class Group {
         result.addEffect(new GroupEffect.OffsetCommitResponse(callId, error, rejected));
     }
 
-    /// Handles the departure of the last member. As in Kafka, a group of Kafka consumers stays for
-    /// a while even without offsets, so that it can be listed and deleted.
+    /// Handles the departure of the last member, or of the last classic one. As in Kafka, a group
+    /// of Kafka consumers stays for a while even without offsets, so that it can be listed and
+    /// deleted.
     private void maybeTransitionToEmpty(
             Membership before, CoordinatorTimestamp time, CoordinatorResult result) {
+        if (!contents.members().isEmpty()) {
+            if (classic.isEmpty() && classic.state() == ClassicGroupState.EMPTY) {
+                classic.clearGeneration(new ClassicOutputAdapter(name, contents, result));
+            }
+            return;
+        }
         // A classic group that never formed a generation is as it was before the attempt to join.
         boolean neverFormed =
                 (before == Membership.CLASSIC || before == Membership.PENDING_IDS)
@@ -509,13 +461,20 @@ final class Group {
         // Pending member ids are not persisted, so the next coordinator would find the group empty.
         var after = membership();
         boolean isEmptied =
-                after == Membership.PENDING_IDS
-                        ? before == Membership.CLASSIC
-                        : after == Membership.NONE && before != Membership.NONE;
+                switch (before) {
+                    case NONE -> false;
+                    // Even if classic members remain, which may not be persisted yet either.
+                    case STREAMS, HEARTBEATS -> true;
+                    case CLASSIC -> after != Membership.CLASSIC;
+                    case PENDING_IDS -> after == Membership.NONE;
+                };
         if (!isEmptied || neverFormed) {
             return;
         }
-        if (before == Membership.STREAMS && contents.offsets().isEmpty() && !hasPendingOffsets()) {
+        if (before == Membership.STREAMS
+                && after == Membership.NONE
+                && contents.offsets().isEmpty()
+                && !hasPendingOffsets()) {
             deleteState(result);
         } else {
             result.write(new GroupStateRecord.GroupEmptied(name, time.wallMs()), contents);

@@ -23,7 +23,7 @@ public enum GroupError {
     /// The group to delete has members, or members own the partitions whose offsets were to be
     /// altered.
     GROUP_NOT_EMPTY,
-    /// The group has members that use the classic protocol.
+    /// The group has members that use the classic protocol and cannot share it with others.
     WRONG_GROUP_TYPE,
     /// The member does not own a partition whose offset a transaction was to commit.
     NOT_OWNER,

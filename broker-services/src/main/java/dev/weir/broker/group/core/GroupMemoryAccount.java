@@ -203,7 +203,7 @@ final class GroupMemoryAccount {
                             partitions(topics(joined.member(), image))
                                     * GroupHeapSizes.SUBSCRIBED_PARTITION_BYTES);
             case GroupEvent.Classic(ClassicRequest.Sync synced) ->
-                    new Growth(classic.growthBytes(synced), 0);
+                    new Growth(classic.growthBytes(synced.assignments()), 0);
             default -> Growth.NONE;
         };
     }

@@ -19,7 +19,7 @@ import java.util.TreeSet;
 ///
 /// @param name the group id
 /// @param assignor the assignment strategy in use
-/// @param members the members, sorted by id; for a classic group, in join order
+/// @param members the members, sorted by id, followed by the classic ones in join order
 /// @param subscribed all partitions that members subscribe to, whether assigned yet or not
 /// @param offsets the committed offsets, excluding negative ones
 /// @param pendingOffsets for each partition, the oldest offset of an open transaction
@@ -64,10 +64,11 @@ public record GroupSnapshot(
         pendingOffsets = Collections.unmodifiableSortedMap(pendingOffsets);
     }
 
-    /// Returns whether the current or most recent members use the classic protocol.
+    /// Returns whether all current or most recent members use the classic protocol.
     public boolean isClassic() {
-        return classic.state() != ClassicGroupState.EMPTY
-                || !classic.generation().equals(Generation.NONE);
+        return !isConsumerProtocol
+                && (classic.state() != ClassicGroupState.EMPTY
+                        || !classic.generation().equals(Generation.NONE));
     }
 
     /// Returns all partitions that are subscribed to, are owned, or have a committed or pending

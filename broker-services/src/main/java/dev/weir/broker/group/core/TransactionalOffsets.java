@@ -76,8 +76,12 @@ record TransactionalOffsets(
         if (identity.generation() < 0 && (isAnonymous || !hasMembers())) {
             return Optional.empty();
         }
-        if (!contents.members().isEmpty()) {
-            return consumers.validateTransactionalCommit(identity, commit.offsets().keySet());
+        var partitions = commit.offsets().keySet();
+        if (!contents.members().isEmpty() && !classic.hasMember(identity.memberId())) {
+            return consumers.validateTransactionalCommit(identity, partitions);
+        }
+        if (partitions.stream().anyMatch(partition -> contents.owner(partition).isPresent())) {
+            return Optional.of(GroupError.NOT_OWNER);
         }
         if (contents.hasNoState() && classic.hasNoState()) {
             return Optional.of(GroupError.FENCED_EPOCH);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.broker.group.classic.core.ClassicGroupSnapshot;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
@@ -37,7 +38,8 @@ public record VisibleGroup(
         Predicate<TopicIdPartition> isHidden = each -> byId.computeIfAbsent(each.topicId(), lookUp);
         var members =
                 group.members().stream().map(each -> filter(each, isHidden, mayDescribe)).toList();
-        boolean hasHiddenAssignment = byId.containsValue(true);
+        boolean hasHiddenAssignment =
+                byId.containsValue(true) || namesHiddenTopic(group.classic(), mayDescribe);
         var subscribed = new TreeSet<>(group.subscribed());
         subscribed.removeIf(isHidden);
         var offsets = new TreeMap<>(group.offsets());
@@ -56,6 +58,14 @@ public record VisibleGroup(
                         group.classic().withoutTopics(mayDescribe.negate()),
                         group.isConsumerProtocol());
         return new VisibleGroup(visible, names, hasHiddenAssignment);
+    }
+
+    /// A leader can assign any name, so the result must not depend on whether the topic exists.
+    private static boolean namesHiddenTopic(
+            ClassicGroupSnapshot classic, Predicate<String> mayDescribe) {
+        return classic.members().stream()
+                .flatMap(member -> classic.partitions(member.state()).keySet().stream())
+                .anyMatch(mayDescribe.negate());
     }
 
     private static GroupSnapshot.Member filter(

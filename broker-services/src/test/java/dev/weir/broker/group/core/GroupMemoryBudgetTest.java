@@ -95,7 +95,13 @@ class GroupMemoryBudgetTest {
                         call ->
                                 new GroupEvent.Classic(
                                         new ClassicRequest.Join(
-                                                call, "id", member, "consumer", false, false)));
+                                                call,
+                                                "id",
+                                                member,
+                                                "consumer",
+                                                false,
+                                                false,
+                                                _ -> true)));
 
         assertThat(response)
                 .isEqualTo(

@@ -503,7 +503,13 @@ class GroupOwnersTest {
                         "", "", "client", "host", 10_000, 10_000, protocols, 0, OpaqueBytes.EMPTY);
         return new GroupEvent.Classic(
                 new ClassicRequest.Join(
-                        callId, "member-" + callId, member, "consumer", requiresMemberId, false));
+                        callId,
+                        "member-" + callId,
+                        member,
+                        "consumer",
+                        requiresMemberId,
+                        false,
+                        _ -> true));
     }
 
     private boolean handle(ResourceOwner owner, String group, long callId, GroupEvent event) {

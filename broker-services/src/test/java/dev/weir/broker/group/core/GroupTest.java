@@ -77,7 +77,7 @@ class GroupTest {
         groups.handle(
                 new GroupEvent.Classic(
                         new ClassicRequest.Join(
-                                call, "c1", classicMember(), "consumer", false, true)));
+                                call, "c1", classicMember(), "consumer", false, true, _ -> true)));
         groups.advanceTime(500);
         var reply = (GroupEffect.ClassicReply) groups.effectsFor(call).getFirst();
         var joined = (ClassicResponse.Joined) reply.response();
@@ -129,7 +129,7 @@ class GroupTest {
     }
 
     @Test
-    void rejectsOtherGroupProtocolWhileGroupHasMembers() {
+    void rejectsOtherGroupProtocolBelowTheFeatureLevelOfMixedGroups() {
         groups.createTopic("t", 2);
         var identity = joinClassic();
 
@@ -151,7 +151,7 @@ class GroupTest {
         groups.handle(
                 new GroupEvent.Classic(
                         new ClassicRequest.Join(
-                                3_000, "c2", classicMember(), "consumer", false, true)));
+                                3_000, "c2", classicMember(), "consumer", false, true, _ -> true)));
         assertThat(groups.effectsFor(3_000))
                 .containsExactly(
                         new GroupEffect.ClassicReply(
@@ -286,7 +286,13 @@ class GroupTest {
                 call ->
                         new GroupEvent.Classic(
                                 new ClassicRequest.Join(
-                                        call, "c2", classicMember(), "consumer", true, true)));
+                                        call,
+                                        "c2",
+                                        classicMember(),
+                                        "consumer",
+                                        true,
+                                        true,
+                                        _ -> true)));
         groups.request(
                 call -> new GroupEvent.Classic(new ClassicRequest.Leave(call, List.of(identity))));
 

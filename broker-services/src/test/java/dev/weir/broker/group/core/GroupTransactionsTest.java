@@ -882,7 +882,8 @@ class GroupTransactionsTest {
                         0,
                         OpaqueBytes.EMPTY);
         return new GroupEvent.Classic(
-                new ClassicRequest.Join(callId, newMemberId, member, "consumer", false, true));
+                new ClassicRequest.Join(
+                        callId, newMemberId, member, "consumer", false, true, _ -> true));
     }
 
     /// Joins as the only member, `c1`, and returns its identity. SyncGroup must follow.

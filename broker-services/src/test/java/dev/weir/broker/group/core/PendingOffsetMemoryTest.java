@@ -110,7 +110,13 @@ class PendingOffsetMemoryTest {
         groups.handle(
                 new GroupEvent.Classic(
                         new ClassicRequest.Join(
-                                groups.nextCallId(), MEMBER_ID, member, "consumer", false, false)));
+                                groups.nextCallId(),
+                                MEMBER_ID,
+                                member,
+                                "consumer",
+                                false,
+                                false,
+                                _ -> true)));
         groups.advanceTime(GroupCoordinatorSettings.INITIAL_REBALANCE_DELAY_MS);
         return new MemberIdentity(MEMBER_ID, "", groups.snapshot().classic().generation().number());
     }

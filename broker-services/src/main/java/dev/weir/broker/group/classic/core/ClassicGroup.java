@@ -5,11 +5,15 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /// The state machine of one group that uses Kafka's classic rebalance protocol, in which one of the
-/// members computes the assignment.
+/// members computes the assignment. While the group also has members with server-side assignment,
+/// there is no such leader, and the coordinator calls [#assign].
 ///
 /// ```
 /// EMPTY ─ join ─▶ PREPARING_REBALANCE ─ all joined ─▶ COMPLETING_REBALANCE ─ assigned ─▶ STABLE
@@ -36,9 +40,10 @@ public final class ClassicGroup {
     private final ClassicMemberSessions sessions;
     private final PendingMemberIds pendingIds;
 
-    public ClassicGroup(ClassicGroupSettings settings) {
+    /// @param isServerSide tells whether the coordinator assigns the next generation's partitions
+    public ClassicGroup(ClassicGroupSettings settings, BooleanSupplier isServerSide) {
         this.settings = settings;
-        this.rebalance = new ClassicRebalance(settings);
+        this.rebalance = new ClassicRebalance(settings, isServerSide);
         this.sessions = rebalance.sessions();
         this.pendingIds = rebalance.pendingIds();
     }
@@ -87,14 +92,78 @@ public final class ClassicGroup {
         return !sessions.isEmpty();
     }
 
-    /// Returns whether the members are consumers, and not, for example, workers of Kafka Connect.
-    public boolean isForConsumers() {
-        return rebalance.protocolType().equals(ConsumerProtocolParser.PROTOCOL_TYPE);
-    }
-
     /// Returns whether the group has a member with this id.
     public boolean hasMember(String memberId) {
         return sessions.find(memberId) != null;
+    }
+
+    /// Returns whether the group has a static member with this instance id.
+    public boolean hasInstance(String instanceId) {
+        return sessions.findByInstanceId(instanceId) != null;
+    }
+
+    /// Returns the phase of the rebalance protocol.
+    public ClassicGroupState state() {
+        return rebalance.state();
+    }
+
+    /// Returns whether a member computes the assignment of the current generation.
+    public boolean hasLeader() {
+        return !rebalance.generation().leaderId().isEmpty();
+    }
+
+    /// Returns whether the group is stable and has sent its members their assignments.
+    public boolean isSynced() {
+        return state() == ClassicGroupState.STABLE
+                && sessions.allMatch(session -> !session.isSyncPending());
+    }
+
+    /// Returns whether the coordinator can replace the leader. As in Kafka, the members must be
+    /// consumers, and no assignment may have user data, on which Kafka Streams depends, for
+    /// example.
+    public boolean allowsServerSideAssignment() {
+        return sessions.isEmpty()
+                || (rebalance.protocolType().equals(ConsumerProtocolParser.PROTOCOL_TYPE)
+                        && sessions.allMatch(session -> isPlainConsumer(session.member())));
+    }
+
+    private static boolean isPlainConsumer(ClassicMember member) {
+        return member.topics().isPresent()
+                && (member.assignment().length() == 0
+                        || ConsumerProtocolParser.hasOnlyPartitions(member.assignment()));
+    }
+
+    /// Parses the subscriptions and assignments of the members, which must be consumers.
+    public List<ClassicConsumer> consumers() {
+        return sessions.all().stream().map(ClassicMemberSession::toConsumer).toList();
+    }
+
+    /// Returns a number that increases whenever a member joins, changes or is removed.
+    public long revision() {
+        return sessions.revision();
+    }
+
+    /// Completes a rebalance with the coordinator's assignments, by member id. The state must be
+    /// [ClassicGroupState#COMPLETING_REBALANCE].
+    public void assign(
+            Map<String, OpaqueBytes> assignments, long nowMs, ClassicGroupOutput output) {
+        rebalance.removeLeader();
+        rebalance.assign(assignments, nowMs, output);
+    }
+
+    /// Asks all members to rejoin.
+    public void startRebalance(long nowMs, ClassicGroupOutput output) {
+        rebalance.prepareRebalance(nowMs, output);
+    }
+
+    /// Removes the static member whose instance id a member of another protocol has taken.
+    public void fence(String instanceId, long nowMs, ClassicGroupOutput output) {
+        var session = sessions.findByInstanceId(instanceId);
+        if (session != null) {
+            rebalance.rejectPendingRequests(session, ClassicGroupError.FENCED_INSTANCE_ID, output);
+            rebalance.remove(session, output);
+            rebalance.prepareRebalance(nowMs, output);
+        }
     }
 
     /// Returns whether the group is empty and has no generation to retain.
@@ -136,21 +205,23 @@ public final class ClassicGroup {
                 member.memberId().isEmpty()
                         ? sessions.findByInstanceId(member.instanceId())
                         : sessions.find(member.memberId());
-        return ClassicHeapSizes.ofJoin(member)
-                - (existing == null ? 0 : ClassicHeapSizes.ofJoin(existing.member()))
+        var assignment = existing == null ? OpaqueBytes.EMPTY : existing.member().assignment();
+        return ClassicHeapSizes.ofMember(member.withAssignment(0, assignment))
+                - (existing == null ? 0 : ClassicHeapSizes.ofMember(existing.member()))
                 + ClassicHeapSizes.ofText(request.protocolType())
                 - ClassicHeapSizes.ofText(rebalance.protocolType());
     }
 
-    /// Estimates by how many bytes a leader's assignments increase [#heapBytes].
-    public long growthBytes(ClassicRequest.Sync request) {
+    /// Estimates by how many bytes new assignments, by member id, increase [#heapBytes].
+    public long growthBytes(Map<String, OpaqueBytes> assignments) {
         long bytes = 0;
-        for (var assignment : request.assignments().entrySet()) {
+        for (var assignment : assignments.entrySet()) {
             var session = sessions.find(assignment.getKey());
             if (session != null) {
+                var next = session.member().withAssignment(0, assignment.getValue());
                 bytes +=
-                        ClassicHeapSizes.ofAssignment(assignment.getValue())
-                                - ClassicHeapSizes.ofAssignment(session.member().assignment());
+                        ClassicHeapSizes.ofMember(next)
+                                - ClassicHeapSizes.ofMember(session.member());
             }
         }
         return bytes;
@@ -165,8 +236,7 @@ public final class ClassicGroup {
             case ClassicRequest.Sync request -> sync(request, nowMs, output);
             case ClassicRequest.Heartbeat(long callId, var identity) ->
                     heartbeat(callId, identity, output);
-            case ClassicRequest.Leave(long callId, var members) ->
-                    leave(callId, members, nowMs, output);
+            case ClassicRequest.Leave request -> leave(request, _ -> false, nowMs, output);
             case ClassicRequest.ConnectionClosed(long callId) ->
                     onConnectionClosed(callId, nowMs, output);
         }
@@ -218,8 +288,10 @@ public final class ClassicGroup {
         } else if (existing == null) {
             addMember(request, nowMs, output);
         } else if (isNew) {
+            sessions.setMayDescribe(existing, request.mayDescribe());
             replaceStaticMember(existing, request, nowMs, output);
         } else {
+            sessions.setMayDescribe(existing, request.mayDescribe());
             rejoin(existing, request, nowMs, output);
         }
     }
@@ -264,6 +336,7 @@ public final class ClassicGroup {
                                 ? member.withMemberId(request.newMemberId())
                                 : member);
         sessions.add(session);
+        sessions.setMayDescribe(session, request.mayDescribe());
         rebalance.extendInitialDelay(nowMs);
         rebalance.awaitJoin(session, request, nowMs, output);
     }
@@ -382,15 +455,20 @@ public final class ClassicGroup {
         rebalance.respond(session, callId, response, output);
     }
 
-    private void leave(
-            long callId,
-            List<ClassicRequest.MemberIdentity> members,
+    /// Handles a LeaveGroup request.
+    ///
+    /// @param isRemoved tests for the members of another protocol that the request has removed
+    public void leave(
+            ClassicRequest.Leave request,
+            Predicate<ClassicRequest.MemberIdentity> isRemoved,
             long nowMs,
             ClassicGroupOutput output) {
         int before = sessions.size();
         var errors = new ArrayList<Optional<ClassicGroupError>>();
-        members.forEach(identity -> errors.add(remove(identity, output)));
-        output.respond(callId, new ClassicResponse.Left(errors));
+        for (var identity : request.members()) {
+            errors.add(isRemoved.test(identity) ? Optional.empty() : remove(identity, output));
+        }
+        output.respond(request.callId(), new ClassicResponse.Left(errors));
         advanceRebalance(sessions.size() < before, nowMs, output);
     }
 

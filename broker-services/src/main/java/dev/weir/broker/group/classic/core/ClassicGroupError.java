@@ -20,11 +20,9 @@ public enum ClassicGroupError {
     COORDINATOR_FULL,
     /// A member's metadata or assignment is too large to be stored in one record.
     TOO_LARGE,
-    /// The group has members that use server-side assignment.
+    /// The group has members that use server-side assignment, and this client cannot share a group
+    /// with them.
     WRONG_GROUP_TYPE,
-    /// The group has Kafka consumers that use server-side assignment. The member must repeat its
-    /// join until they have left.
-    PROTOCOL_CHANGE_PENDING,
     /// A commit names a generation, but the group does not exist.
     UNKNOWN_GROUP,
     /// A member of the consumer protocol committed with a request that has no member epoch.

@@ -46,9 +46,7 @@ public record ClassicGroupSnapshot(
 
     /// Returns the topics that a member subscribes to, or empty if they cannot be determined.
     public Optional<List<String>> topics(ClassicMember member) {
-        return isConsumerProtocolType() && !member.protocols().isEmpty()
-                ? ConsumerProtocolParser.topics(member.protocols().getFirst().metadata())
-                : Optional.empty();
+        return isConsumerProtocolType() ? member.topics() : Optional.empty();
     }
 
     /// Returns a member's assigned partitions by topic, or an empty map if they cannot be

@@ -20,11 +20,19 @@ final class ClassicHeapSizes {
     private ClassicHeapSizes() {}
 
     static long ofMember(ClassicMember member) {
-        return ofJoin(member) + ofAssignment(member.assignment());
+        int reported = 0;
+        for (var protocol : member.protocols()) {
+            reported =
+                    Math.max(reported, ConsumerProtocolParser.ownedEntryCount(protocol.metadata()));
+        }
+        // A mixed group also tracks the partitions that a member reports beyond its assignment.
+        long further =
+                Math.max(0, reported - ConsumerProtocolParser.entryCount(member.assignment()));
+        return ofJoin(member) + ofAssignment(member.assignment()) + further * PARTITION_BYTES;
     }
 
     /// Returns the size of the member data that a JoinGroup request sets.
-    static long ofJoin(ClassicMember member) {
+    private static long ofJoin(ClassicMember member) {
         long bytes = MEMBER_BYTES + ofText(member.instanceId());
         int topics = 0;
         for (var protocol : member.protocols()) {
@@ -34,7 +42,7 @@ final class ClassicHeapSizes {
         return bytes + (long) topics * TOPIC_BYTES;
     }
 
-    static long ofAssignment(OpaqueBytes assignment) {
+    private static long ofAssignment(OpaqueBytes assignment) {
         return assignment.length() == 0
                 ? 0
                 : 2L * assignment.length()

@@ -2,6 +2,7 @@
 package dev.weir.broker.group.classic.core;
 
 import java.util.List;
+import java.util.Optional;
 
 /// A member of a group that uses Kafka's classic rebalance protocol. Immutable.
 ///
@@ -14,7 +15,7 @@ import java.util.List;
 /// @param protocols the supported protocols, most preferred first; only the group's selected
 ///   protocol is persisted
 /// @param generation the generation in which it received its assignment; 0 if it never received one
-/// @param assignment the assignment that the group leader computed for it
+/// @param assignment the assignment that the group leader or the coordinator computed for it
 public record ClassicMember(
         String memberId,
         String instanceId,
@@ -50,6 +51,13 @@ public record ClassicMember(
                 .map(ClassicProtocol::metadata)
                 .findFirst()
                 .orElse(OpaqueBytes.EMPTY);
+    }
+
+    /// Returns the topics that a consumer subscribes to, or empty if they cannot be parsed.
+    Optional<List<String>> topics() {
+        return protocols.isEmpty()
+                ? Optional.empty()
+                : ConsumerProtocolParser.topics(protocols.getFirst().metadata());
     }
 
     /// Returns an upper bound on the encoded size of the assignment and all protocols, in bytes.

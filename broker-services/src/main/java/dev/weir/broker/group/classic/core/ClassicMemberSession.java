@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.classic.core;
 
+import org.jspecify.annotations.Nullable;
+
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
 /// Tracks the pending JoinGroup and SyncGroup requests and the session deadline of one classic
 /// group member. This state is kept only in memory and is lost when the coordinator changes.
 final class ClassicMemberSession {
@@ -17,6 +25,13 @@ final class ClassicMemberSession {
     /// received the response.
     private long unconfirmedJoinCallId = NONE;
 
+    /// The permission that came with the member's last join; null if that was at an earlier
+    /// coordinator.
+    private @Nullable Predicate<String> mayDescribe;
+
+    /// Whether this is a static member that did not join the current generation in time.
+    private boolean isAbsent;
+
     private boolean isSyncPending;
     private long sessionDeadlineMs = NEVER;
 
@@ -30,6 +45,35 @@ final class ClassicMemberSession {
 
     void setMember(ClassicMember next) {
         member = next;
+    }
+
+    void setMayDescribe(Predicate<String> next) {
+        mayDescribe = next;
+        isAbsent = false;
+    }
+
+    void markAbsent() {
+        isAbsent = true;
+    }
+
+    /// Parses the member's subscription and assignment. An absent member has lost the partitions
+    /// that it once reported, and no rebalance can verify it.
+    ClassicConsumer toConsumer() {
+        var assigned =
+                ConsumerProtocolParser.partitions(member.assignment()).orElseGet(TreeMap::new);
+        assigned.values().removeIf(Set::isEmpty);
+        var topics = new TreeSet<>(member.topics().orElse(List.of()));
+        Predicate<String> isAllowed = mayDescribe == null ? assigned::containsKey : mayDescribe;
+        topics.removeIf(isAllowed.negate());
+        return new ClassicConsumer(
+                member,
+                topics,
+                assigned,
+                isAbsent
+                        ? new TreeMap<>()
+                        : ConsumerProtocolParser.ownedPartitions(
+                                member.protocols().getFirst().metadata()),
+                mayDescribe != null || isAbsent);
     }
 
     RetainedPartitions retained() {

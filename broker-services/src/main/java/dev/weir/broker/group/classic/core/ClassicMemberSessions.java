@@ -21,8 +21,21 @@ final class ClassicMemberSessions {
     private final Map<String, String> idByInstance = new HashMap<>();
     private long sizeBytes;
     private long heapBytes;
+    private long revision;
+
+    /// Returns a number that increases whenever a member is added, changed or removed.
+    long revision() {
+        return revision;
+    }
+
+    /// Records the permission that came with a member's join.
+    void setMayDescribe(ClassicMemberSession session, Predicate<String> mayDescribe) {
+        revision++;
+        session.setMayDescribe(mayDescribe);
+    }
 
     void add(ClassicMemberSession session) {
+        revision++;
         var member = session.member();
         byId.put(member.memberId(), session);
         if (member.isStatic()) {
@@ -35,6 +48,7 @@ final class ClassicMemberSessions {
     void remove(String memberId) {
         @Nullable ClassicMemberSession session = byId.remove(memberId);
         if (session != null) {
+            revision++;
             idByInstance.remove(session.member().instanceId(), memberId);
             sizeBytes -= session.member().sizeBytes();
             heapBytes -= ClassicHeapSizes.ofMember(session.member());
@@ -45,6 +59,7 @@ final class ClassicMemberSessions {
     void update(ClassicMemberSession session, ClassicMember next) {
         boolean isSameId = session.member().memberId().equals(next.memberId());
         if (isSameId) {
+            revision++;
             sizeBytes += next.sizeBytes() - session.member().sizeBytes();
             heapBytes +=
                     ClassicHeapSizes.ofMember(next) - ClassicHeapSizes.ofMember(session.member());

@@ -5,12 +5,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /// Runs the rebalances of one classic group: collects JoinGroup requests, starts the next
 /// generation, and persists and distributes the leader's assignment.
 final class ClassicRebalance {
 
     private final ClassicGroupSettings settings;
+    private final BooleanSupplier isServerSide;
     private final ClassicMemberSessions sessions = new ClassicMemberSessions();
     private final PendingMemberIds pendingIds;
 
@@ -29,7 +31,8 @@ final class ClassicRebalance {
     /// Members that have not sent SyncGroup by this time are removed.
     private long syncDeadlineMs = ClassicMemberSession.NEVER;
 
-    ClassicRebalance(ClassicGroupSettings settings) {
+    ClassicRebalance(ClassicGroupSettings settings, BooleanSupplier isServerSide) {
+        this.isServerSide = isServerSide;
         this.settings = settings;
         this.pendingIds = new PendingMemberIds(settings.pendingMemberTimeoutMs());
     }
@@ -214,8 +217,11 @@ final class ClassicRebalance {
                         number,
                         protocolType,
                         sessions.selectProtocol(),
-                        leader.member().memberId(),
+                        isServerSide.getAsBoolean() ? "" : leader.member().memberId(),
                         sessions.size());
+        sessions.all().stream()
+                .filter(session -> !session.hasJoined())
+                .forEach(ClassicMemberSession::markAbsent);
         state = ClassicGroupState.COMPLETING_REBALANCE;
         for (var session : joinedSessions) {
             session.expectSync();
@@ -249,8 +255,13 @@ final class ClassicRebalance {
                 isLeader(session) ? sessions.members() : List.of());
     }
 
-    /// Persists the leader's assignments and responds to the waiting SyncGroup requests. Starts
-    /// another rebalance if an assignment is too large to store.
+    /// Takes the computation of the current generation's assignment away from its leader.
+    void removeLeader() {
+        generation = generation.withLeader("");
+    }
+
+    /// Persists the assignments and responds to the waiting SyncGroup requests. Starts another
+    /// rebalance if an assignment is too large to store.
     void assign(Map<String, OpaqueBytes> assignments, long nowMs, ClassicGroupOutput output) {
         var members = sessions.all();
         for (var session : members) {

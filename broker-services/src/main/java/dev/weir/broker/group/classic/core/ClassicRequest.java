@@ -3,6 +3,7 @@ package dev.weir.broker.group.classic.core;
 
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /// A request to a classic group: JoinGroup, SyncGroup, Heartbeat or LeaveGroup. Each has a unique
 /// call id and eventually gets one response.
@@ -19,14 +20,23 @@ public sealed interface ClassicRequest {
     /// @param requiresKnownMemberId whether a new member can be given its id first and rejoin with
     ///   it (KIP-394), so that a lost response leaves no member behind
     /// @param supportsSkipAssignment whether a leader can be told to keep the current assignment
+    /// @param mayDescribe tests whether the sender may describe a topic name
     record Join(
             long callId,
             String newMemberId,
             ClassicMember member,
             String protocolType,
             boolean requiresKnownMemberId,
-            boolean supportsSkipAssignment)
-            implements ClassicRequest {}
+            boolean supportsSkipAssignment,
+            Predicate<String> mayDescribe)
+            implements ClassicRequest {
+
+        /// Returns whether the sender is a consumer whose subscription can be parsed.
+        public boolean isFromConsumer() {
+            return protocolType.equals(ConsumerProtocolParser.PROTOCOL_TYPE)
+                    && member.topics().isPresent();
+        }
+    }
 
     /// A SyncGroup request, which asks for the member's assignment. The leader's request carries
     /// the assignments of all members.

@@ -3,6 +3,7 @@ package dev.weir.broker.group.classic.core;
 
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -11,19 +12,22 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Parses the subscriptions and assignments that Kafka consumers exchange in a classic group. Only
-/// the leading fields are read, which are the same in all versions that have them. Stateless.
+/// Parses the subscriptions and assignments that Kafka consumers exchange in a classic group, and
+/// encodes the coordinator's assignments. Only the leading fields are read, which are the same in
+/// all versions that have them. Stateless.
 ///
 /// ```
 ///   metadata:   version (2 bytes) | topics (4) | for each: length (2), name
 ///               | from version 1: length (4), user data | owned partitions
-///   assignment: version (2 bytes) | partitions
+///   assignment: version (2 bytes) | partitions | length (4), user data
 ///   partitions: topics (4) | for each: length (2), name, count (4), numbers (4 each)
 /// ```
 public final class ConsumerProtocolParser {
 
     /// The protocol type of consumers.
     public static final String PROTOCOL_TYPE = "consumer";
+
+    private static final int MAX_ASSIGNMENT_VERSION = 3;
 
     private ConsumerProtocolParser() {}
 
@@ -55,22 +59,70 @@ public final class ConsumerProtocolParser {
         }
     }
 
+    /// Returns whether an assignment has partitions and nothing else, such as an assignor's user
+    /// data.
+    static boolean hasOnlyPartitions(OpaqueBytes assignment) {
+        try {
+            var bytes = assignment.buffer();
+            bytes.getShort();
+            var _ = readPartitions(bytes);
+            return !bytes.hasRemaining() || bytes.getInt() <= 0;
+        } catch (BufferUnderflowException _) {
+            return false;
+        }
+    }
+
+    /// Encodes an assignment without user data, in the version of the member's `metadata`.
+    static OpaqueBytes encodeAssignment(
+            OpaqueBytes metadata, SortedMap<String, SortedSet<Integer>> partitions) {
+        int sizeBytes = Short.BYTES + 2 * Integer.BYTES;
+        for (var topic : partitions.entrySet()) {
+            sizeBytes += Short.BYTES + topic.getKey().length();
+            sizeBytes += Integer.BYTES * (1 + topic.getValue().size());
+        }
+        int version = metadata.length() < Short.BYTES ? 0 : metadata.buffer().getShort();
+        var bytes = ByteBuffer.allocate(sizeBytes);
+        bytes.putShort((short) Math.clamp(version, 0, MAX_ASSIGNMENT_VERSION));
+        bytes.putInt(partitions.size());
+        partitions.forEach(
+                (topic, indexes) -> {
+                    bytes.putShort((short) topic.length());
+                    bytes.put(topic.getBytes(StandardCharsets.US_ASCII)).putInt(indexes.size());
+                    indexes.forEach(bytes::putInt);
+                });
+        return OpaqueBytes.of(bytes.putInt(-1).array());
+    }
+
     /// Returns the partitions that a joining member reports as owned (KIP-429), by topic; none if
     /// `metadata` has version 0 or cannot be parsed.
     static SortedMap<String, SortedSet<Integer>> ownedPartitions(OpaqueBytes metadata) {
         try {
-            var bytes = metadata.buffer();
-            if (bytes.getShort() < 1) {
-                return new TreeMap<>();
-            }
-            for (int remaining = readCount(bytes, Short.BYTES); remaining > 0; remaining--) {
-                var _ = readName(bytes);
-            }
-            int userDataBytes = Math.clamp(bytes.getInt(), 0, bytes.remaining());
-            return readPartitions(bytes.position(bytes.position() + userDataBytes));
+            return readPartitions(atOwnedPartitions(metadata));
         } catch (BufferUnderflowException _) {
             return new TreeMap<>();
         }
+    }
+
+    /// Returns the number of topics plus partitions that [#ownedPartitions] may return.
+    static int ownedEntryCount(OpaqueBytes metadata) {
+        try {
+            return countEntries(atOwnedPartitions(metadata));
+        } catch (BufferUnderflowException _) {
+            return 0;
+        }
+    }
+
+    /// @throws BufferUnderflowException if `metadata` has no owned partitions
+    private static ByteBuffer atOwnedPartitions(OpaqueBytes metadata) {
+        var bytes = metadata.buffer();
+        if (bytes.getShort() < 1) {
+            throw new BufferUnderflowException();
+        }
+        for (int remaining = readCount(bytes, Short.BYTES); remaining > 0; remaining--) {
+            var _ = readName(bytes);
+        }
+        int userDataBytes = Math.clamp(bytes.getInt(), 0, bytes.remaining());
+        return bytes.position(bytes.position() + userDataBytes);
     }
 
     /// Returns the number of topics that [#topics] may return, without reading their names.
@@ -87,17 +139,21 @@ public final class ConsumerProtocolParser {
         try {
             var bytes = assignment.buffer();
             bytes.getShort();
-            int entries = 0;
-            for (int remaining = readCount(bytes, Short.BYTES); remaining > 0; remaining--) {
-                var _ = readName(bytes);
-                int partitions = readCount(bytes, Integer.BYTES);
-                bytes.position(bytes.position() + partitions * Integer.BYTES);
-                entries += 1 + partitions;
-            }
-            return entries;
+            return countEntries(bytes);
         } catch (BufferUnderflowException _) {
             return 0;
         }
+    }
+
+    private static int countEntries(ByteBuffer bytes) {
+        int entries = 0;
+        for (int remaining = readCount(bytes, Short.BYTES); remaining > 0; remaining--) {
+            var _ = readName(bytes);
+            int partitions = readCount(bytes, Integer.BYTES);
+            bytes.position(bytes.position() + partitions * Integer.BYTES);
+            entries += 1 + partitions;
+        }
+        return entries;
     }
 
     private static SortedMap<String, SortedSet<Integer>> readPartitions(ByteBuffer bytes) {

@@ -7,7 +7,8 @@ package dev.weir.broker.group.classic.core;
 /// @param number increases with each rebalance; 0 before the first
 /// @param protocolType the members' protocol type, such as `consumer` or `connect`
 /// @param protocol the selected protocol; empty if there are no members
-/// @param leaderId the member that computes the assignment; empty if there are no members
+/// @param leaderId the member that computes the assignment; empty if there are no members, or if
+///   the coordinator computes it
 /// @param members the member count. If the log holds fewer members, or members of another
 ///   generation, the coordinator stopped while it was persisting them
 public record Generation(

@@ -20,7 +20,7 @@ final class ClassicGroupFixture implements ClassicGroupOutput {
     final List<Consumer<ClassicGroup>> log = new ArrayList<>();
     final Map<Long, ClassicResponse> responses = new HashMap<>();
     private final List<LongConsumer> afterCommitTasks = new ArrayList<>();
-    ClassicGroup group = new ClassicGroup(SETTINGS);
+    ClassicGroup group = new ClassicGroup(SETTINGS, () -> false);
     long nowMs = 1_000;
     private long lastCallId;
     private int lastMemberId;
@@ -73,7 +73,7 @@ final class ClassicGroupFixture implements ClassicGroupOutput {
     /// replays them into a new group.
     void failOver(int records) {
         log.subList(records, log.size()).clear();
-        group = new ClassicGroup(SETTINGS);
+        group = new ClassicGroup(SETTINGS, () -> false);
         log.forEach(record -> record.accept(group));
         group.onLoaded(nowMs);
     }
@@ -111,7 +111,13 @@ final class ClassicGroupFixture implements ClassicGroupOutput {
         long callId = ++lastCallId;
         handle(
                 new ClassicRequest.Join(
-                        callId, "m" + (++lastMemberId), member, type, requiresKnownMemberId, true));
+                        callId,
+                        "m" + (++lastMemberId),
+                        member,
+                        type,
+                        requiresKnownMemberId,
+                        true,
+                        _ -> true));
         return callId;
     }
 

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.classic.core;
+
+import java.util.SortedMap;
+import java.util.SortedSet;
+
+/// What the coordinator needs to know about a classic member to compute its assignment. Partitions
+/// are given as indexes by topic name.
+///
+/// @param topics the subscribed topics that the member may describe
+/// @param assigned the partitions of its latest assignment
+/// @param reported the partitions that it reported as owned when it last joined. A cooperative
+///   consumer (KIP-429) may read them until it joins without them; an eager one reports none
+/// @param isVerified false if its permissions are unknown, because it joined at an earlier
+///   coordinator. `topics` then has only the topics of its assignment
+public record ClassicConsumer(
+        ClassicMember member,
+        SortedSet<String> topics,
+        SortedMap<String, SortedSet<Integer>> assigned,
+        SortedMap<String, SortedSet<Integer>> reported,
+        boolean isVerified) {
+
+    /// Returns an assignment in the format that the member expects, without user data.
+    public OpaqueBytes encode(SortedMap<String, SortedSet<Integer>> partitions) {
+        return ConsumerProtocolParser.encodeAssignment(
+                member.protocols().getFirst().metadata(), partitions);
+    }
+}
