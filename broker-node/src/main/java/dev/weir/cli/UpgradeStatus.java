@@ -178,7 +178,8 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
             case FeatureLevelSet.RECOVERY_LEVEL ->
                     "detecting restored metadata and torn logs, and acknowledging losses";
             case FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL ->
-                    "overlapping transactions, the empty group id, and wider configuration ranges";
+                    "overlapping transactions, mixed groups, the empty group id, and wider"
+                            + " configuration ranges";
             default -> "the features that the changelog lists for it";
         };
     }

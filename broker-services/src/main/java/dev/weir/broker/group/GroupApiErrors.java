@@ -145,8 +145,8 @@ public final class GroupApiErrors {
                             ErrorReason.GROUP_NOT_EMPTY,
                             name
                                     + " has members that use Kafka's classic group protocol and"
-                                    + " cannot share it: they are not consumers, their assignor has"
-                                    + " user data, or the feature level is below 8; stop them"
+                                    + " cannot share it: they are not consumers, their assignor"
+                                    + " has user data, or the feature level is below 8; stop them"
                                     + " first, or choose another group");
         };
     }

@@ -344,7 +344,7 @@ final class ConsumerGroup {
     /// Removes a member at an administrator's request, or because a classic member replaces it.
     ///
     /// @return whether the member existed
-    boolean removeByAdmin(ClassicRequest.MemberIdentity identity, CoordinatorResult result) {
+    boolean removeByIdentity(ClassicRequest.MemberIdentity identity, CoordinatorResult result) {
         var found =
                 contents.members().stream()
                         .filter(

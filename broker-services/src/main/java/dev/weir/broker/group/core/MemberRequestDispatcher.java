@@ -91,7 +91,7 @@ record MemberRequestDispatcher(
             // Administrators remove the members of either protocol with this request.
             var removed = new HashSet<MemberIdentity>();
             for (var identity : leave.members()) {
-                if (consumers.removeByAdmin(identity, result)) {
+                if (consumers.removeByIdentity(identity, result)) {
                     removed.add(identity);
                 }
             }
@@ -101,7 +101,7 @@ record MemberRequestDispatcher(
             if (request instanceof ClassicRequest.Join join
                     && classic.hasInstance(join.member().instanceId())) {
                 var predecessor = new MemberIdentity("", join.member().instanceId(), 0);
-                var _ = consumers.removeByAdmin(predecessor, result);
+                var _ = consumers.removeByIdentity(predecessor, result);
             }
         }
     }

@@ -26,9 +26,11 @@ final class ClassicHeapSizes {
                     Math.max(reported, ConsumerProtocolParser.ownedEntryCount(protocol.metadata()));
         }
         // A mixed group also tracks the partitions that a member reports beyond its assignment.
-        long further =
+        long unassignedReportedCount =
                 Math.max(0, reported - ConsumerProtocolParser.entryCount(member.assignment()));
-        return ofJoin(member) + ofAssignment(member.assignment()) + further * PARTITION_BYTES;
+        return ofJoin(member)
+                + ofAssignment(member.assignment())
+                + unassignedReportedCount * PARTITION_BYTES;
     }
 
     /// Returns the size of the member data that a JoinGroup request sets.
