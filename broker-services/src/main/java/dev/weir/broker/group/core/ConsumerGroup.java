@@ -40,6 +40,7 @@ final class ConsumerGroup {
     private final String name;
     private final GroupCoordinatorSettings settings;
     private final PersistentGroupState contents;
+    private final ClassicGroup classic;
     private final MemberSessions sessions = new MemberSessions();
     private final AssignmentReconciler reconciliation;
     private final InitialPartitionCountTracker initialCounts;
@@ -56,6 +57,7 @@ final class ConsumerGroup {
         this.name = name;
         this.settings = settings;
         this.contents = contents;
+        this.classic = classic;
         this.classicOwnership = new ClassicOwnership(contents, classic);
         this.reconciliation =
                 new AssignmentReconciler(name, config, contents, sessions, classicOwnership);
@@ -169,6 +171,23 @@ final class ConsumerGroup {
                         .anyMatch(member -> member.instanceId().equals(instanceId));
     }
 
+    /// Returns whether a static member with an open stream has this instance id.
+    boolean hasConnectedInstance(String instanceId) {
+        return !instanceId.isEmpty()
+                && contents.members().stream()
+                        .filter(member -> member.instanceId().equals(instanceId))
+                        .anyMatch(member -> sessions.of(member.memberId()).isConnected());
+    }
+
+    /// Returns whether a member id is unknown, and a member of either protocol has the instance id.
+    /// The sender must be fenced: if it were told to rejoin, it would replace its successor.
+    boolean isReplaced(String memberId, String instanceId) {
+        return !memberId.isEmpty()
+                && contents.member(memberId).isEmpty()
+                && !classic.hasMember(memberId)
+                && (classic.hasInstance(instanceId) || hasInstance(instanceId));
+    }
+
     private void leave(
             GroupEvent.LeaveGroup request, CoordinatorTimestamp time, CoordinatorResult result) {
         var member = contents.member(request.memberId());
@@ -225,8 +244,12 @@ final class ConsumerGroup {
     private void resume(GroupEvent.Joined joined, CoordinatorResult result) {
         var known = contents.member(joined.memberId());
         if (known.isEmpty()) {
-            result.addEffect(
-                    new GroupEffect.StreamEnded(joined.stream(), GroupError.UNKNOWN_MEMBER));
+            // If it were told to rejoin, it would replace its classic successor.
+            var error =
+                    classic.hasInstance(joined.instanceId())
+                            ? GroupError.INSTANCE_ID_IN_USE
+                            : GroupError.UNKNOWN_MEMBER;
+            result.addEffect(new GroupEffect.StreamEnded(joined.stream(), error));
             return;
         }
         var session = sessions.of(joined.memberId());

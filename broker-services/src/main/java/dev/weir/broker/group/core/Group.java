@@ -114,6 +114,12 @@ final class Group {
         if (classic.completeInterruptedRemoval(new ClassicOutputAdapter(name, contents, result))) {
             maybeTransitionToEmpty(Membership.CLASSIC, time, result);
         }
+        // The log has a replaced classic member until the next generation. The reverse does
+        // not occur: any other member is removed before its classic successor is saved.
+        var output = new ClassicOutputAdapter(name, contents, result);
+        for (var member : contents.members()) {
+            classic.fence(member.instanceId(), time.nowMs(), output);
+        }
         footprint.update(hasNoState(), storedOwner);
     }
 
@@ -297,6 +303,8 @@ final class Group {
         Optional<ClassicGroupError> error;
         if (!request.supportsMemberEpoch() && contents.member(identity.memberId()).isPresent()) {
             error = Optional.of(ClassicGroupError.MEMBER_EPOCH_REQUIRED);
+        } else if (consumers.isReplaced(identity.memberId(), identity.instanceId())) {
+            error = Optional.of(ClassicGroupError.FENCED_INSTANCE_ID);
         } else if (!contents.members().isEmpty() && !classic.hasMember(identity.memberId())) {
             var fenced = consumers.commitOffsets(identity, offsets, result);
             fenced.ifPresent(rejected::addAll);

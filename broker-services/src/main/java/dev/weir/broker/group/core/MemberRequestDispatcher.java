@@ -18,7 +18,8 @@ import java.util.Optional;
 ///
 /// - The protocols can be mixed only if the coordinator can do the work of the classic leader.
 /// - A member id or an instance id belongs to one member. A static member replaces its predecessor
-///   of the other protocol, which is then fenced (KIP-345).
+///   of the other protocol, which is then fenced (KIP-345). A member with an open stream is never
+///   replaced.
 ///
 /// Not thread-safe: a view of its [Group].
 record MemberRequestDispatcher(
@@ -125,10 +126,9 @@ record MemberRequestDispatcher(
         if (contents.member(memberId).isPresent()) {
             return Optional.of(ClassicGroupError.UNKNOWN_MEMBER);
         }
-        boolean isReplaced =
-                !memberId.isEmpty()
-                        && !classic.hasMember(memberId)
-                        && consumers.hasInstance(instanceId);
-        return isReplaced ? Optional.of(ClassicGroupError.FENCED_INSTANCE_ID) : Optional.empty();
+        boolean isFenced =
+                consumers.isReplaced(memberId, instanceId)
+                        || consumers.hasConnectedInstance(instanceId);
+        return isFenced ? Optional.of(ClassicGroupError.FENCED_INSTANCE_ID) : Optional.empty();
     }
 }

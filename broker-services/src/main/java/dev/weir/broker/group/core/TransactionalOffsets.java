@@ -76,6 +76,9 @@ record TransactionalOffsets(
         if (identity.generation() < 0 && (isAnonymous || !hasMembers())) {
             return Optional.empty();
         }
+        if (consumers.isReplaced(identity.memberId(), identity.instanceId())) {
+            return Optional.of(GroupError.MEMBER_MOVED);
+        }
         var partitions = commit.offsets().keySet();
         if (!contents.members().isEmpty() && !classic.hasMember(identity.memberId())) {
             return consumers.validateTransactionalCommit(identity, partitions);

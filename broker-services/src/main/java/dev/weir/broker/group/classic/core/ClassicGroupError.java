@@ -5,7 +5,7 @@ package dev.weir.broker.group.classic.core;
 public enum ClassicGroupError {
     /// The member left, timed out or never existed. It must rejoin without a member id.
     UNKNOWN_MEMBER,
-    /// Another member has joined with the same instance id. This member must stop.
+    /// Another member has the same instance id. This member must stop.
     FENCED_INSTANCE_ID,
     /// The member's generation is not the current one. It must rejoin.
     ILLEGAL_GENERATION,
