@@ -89,7 +89,11 @@ final class ClassicMemberReconciler {
         }
         var next = new HashMap<String, SortedSet<String>>();
         if (isMixed()) {
-            classic.consumers().forEach(each -> next.put(each.member().memberId(), each.topics()));
+            next.putAll(subscriptions);
+            next.keySet().removeIf(memberId -> !classic.hasMember(memberId));
+            for (var consumer : classic.consumersChangedAfter(revision)) {
+                next.put(consumer.member().memberId(), consumer.topics());
+            }
         }
         if (!next.equals(subscriptions)) {
             reconciliation.invalidateTarget();

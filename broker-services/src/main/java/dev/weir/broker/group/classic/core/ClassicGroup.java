@@ -124,13 +124,7 @@ public final class ClassicGroup {
     public boolean allowsServerSideAssignment() {
         return sessions.isEmpty()
                 || (rebalance.protocolType().equals(ConsumerProtocolParser.PROTOCOL_TYPE)
-                        && sessions.allMatch(session -> isPlainConsumer(session.member())));
-    }
-
-    private static boolean isPlainConsumer(ClassicMember member) {
-        return member.topics().isPresent()
-                && (member.assignment().length() == 0
-                        || ConsumerProtocolParser.hasOnlyPartitions(member.assignment()));
+                        && sessions.allMatch(ClassicMemberSession::isPlainConsumer));
     }
 
     /// Parses the subscriptions and assignments of the members, which must be consumers.
@@ -138,7 +132,16 @@ public final class ClassicGroup {
         return sessions.all().stream().map(ClassicMemberSession::toConsumer).toList();
     }
 
-    /// Returns a number that increases whenever a member joins, changes or is removed.
+    /// Like [#consumers], but parses only the members that were added or changed after the given
+    /// [#revision].
+    public List<ClassicConsumer> consumersChangedAfter(long revision) {
+        return sessions.all().stream()
+                .filter(session -> session.revision() > revision)
+                .map(ClassicMemberSession::toConsumer)
+                .toList();
+    }
+
+    /// Returns a number that increases whenever a member is added, changed or removed.
     public long revision() {
         return sessions.revision();
     }

@@ -32,6 +32,12 @@ final class ClassicMemberSession {
     /// Whether this is a static member that did not join the current generation in time.
     private boolean isAbsent;
 
+    /// The result of [#isPlainConsumer]; null until it is needed.
+    private @Nullable Boolean isPlainConsumer;
+
+    /// The [ClassicMemberSessions#revision] of the member's last change.
+    private long revision;
+
     private boolean isSyncPending;
     private long sessionDeadlineMs = NEVER;
 
@@ -45,11 +51,37 @@ final class ClassicMemberSession {
 
     void setMember(ClassicMember next) {
         member = next;
+        isPlainConsumer = null;
     }
 
-    void setMayDescribe(Predicate<String> next) {
+    long revision() {
+        return revision;
+    }
+
+    void setRevision(long next) {
+        revision = next;
+    }
+
+    /// Records the permission that came with a join.
+    ///
+    /// @return whether the permission has changed or the member was absent
+    boolean setMayDescribe(Predicate<String> next) {
+        boolean isChanged = isAbsent || !next.equals(mayDescribe);
         mayDescribe = next;
         isAbsent = false;
+        return isChanged;
+    }
+
+    /// Returns whether the member's subscription can be parsed and its assignment has no user data.
+    boolean isPlainConsumer() {
+        if (isPlainConsumer == null) {
+            isPlainConsumer =
+                    member.topics().isPresent()
+                            && (member.assignment().length() == 0
+                                    || ConsumerProtocolParser.hasOnlyPartitions(
+                                            member.assignment()));
+        }
+        return isPlainConsumer;
     }
 
     void markAbsent() {

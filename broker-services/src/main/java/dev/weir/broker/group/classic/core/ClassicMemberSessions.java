@@ -30,12 +30,13 @@ final class ClassicMemberSessions {
 
     /// Records the permission that came with a member's join.
     void setMayDescribe(ClassicMemberSession session, Predicate<String> mayDescribe) {
-        revision++;
-        session.setMayDescribe(mayDescribe);
+        if (session.setMayDescribe(mayDescribe)) {
+            session.setRevision(++revision);
+        }
     }
 
     void add(ClassicMemberSession session) {
-        revision++;
+        session.setRevision(++revision);
         var member = session.member();
         byId.put(member.memberId(), session);
         if (member.isStatic()) {
@@ -57,9 +58,12 @@ final class ClassicMemberSessions {
 
     /// Replaces a session's member data. The member id may change.
     void update(ClassicMemberSession session, ClassicMember next) {
+        if (next.equals(session.member())) {
+            return;
+        }
         boolean isSameId = session.member().memberId().equals(next.memberId());
         if (isSameId) {
-            revision++;
+            session.setRevision(++revision);
             sizeBytes += next.sizeBytes() - session.member().sizeBytes();
             heapBytes +=
                     ClassicHeapSizes.ofMember(next) - ClassicHeapSizes.ofMember(session.member());
