@@ -213,6 +213,11 @@ enum AllowedDifference {
                     d.is(ApiKeys.CREATE_TOPICS)
                             && d.has("name", name -> name.asText().endsWith("c_d"))
                             && d.kafkaFails(Errors.INVALID_TOPIC_EXCEPTION)),
+    REPLACED_MEMBER_COMMIT(
+            d ->
+                    d.is(ApiKeys.OFFSET_COMMIT, ApiKeys.TXN_OFFSET_COMMIT)
+                            && d.has("group_instance_id", JsonNode::isTextual)
+                            && d.isError(Errors.UNKNOWN_MEMBER_ID, Errors.FENCED_INSTANCE_ID)),
     SOLE_MEMBER_PROTOCOL(
             d ->
                     d.has(ClassicGroupRequestGenerator.SOLE_MEMBER, JsonNode::asBoolean)
