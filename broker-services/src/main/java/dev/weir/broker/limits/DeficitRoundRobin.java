@@ -46,7 +46,8 @@ final class DeficitRoundRobin<K, Q> {
         return accountOf(key).queue;
     }
 
-    /// Returns the queue whose turn it is, which is not empty. At least one queue must have an item.
+    /// Returns the queue whose turn it is, which is not empty. At least one queue must have an
+    /// item.
     Map.Entry<K, Q> next() {
         while (true) {
             var first = rotation.firstEntry();

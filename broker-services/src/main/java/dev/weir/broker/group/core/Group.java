@@ -208,8 +208,8 @@ final class Group {
         footprint.update(hasNoState(), null);
     }
 
-    /// Returns the estimated size of the group in a compacted log once its transactions have
-    /// ended, in bytes.
+    /// Returns the estimated size of the group in a compacted log once its transactions have ended,
+    /// in bytes.
     long storedBytes() {
         return GroupDiskSizes.ofState(name, footprint.stateBytes());
     }
