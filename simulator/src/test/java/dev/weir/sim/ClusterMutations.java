@@ -147,8 +147,8 @@ final class ClusterMutations {
                             "never sends the high watermark to an idle follower",
                             "H",
                             "FollowerSessionManager",
-                            "if (needsPush(follower) && idleMs >= IDLE_PUSH_MS) {",
-                            "if (isBehind(follower) && idleMs >= IDLE_PUSH_MS) {"),
+                            "if (needsPush(follower) && idleMs",
+                            "if (isBehind(follower) && idleMs"),
                     new Mutation(
                             "a flush completes without syncing its segments",
                             "I Q BROKEN",

@@ -43,6 +43,9 @@ final class FollowerSession {
 
     private long lastContactMs;
 
+    /// The number of pushes that idleness has caused since the follower last reported progress.
+    private int idlePushCount;
+
     /// The offset from which the leader lacks committed records that the follower has, or
     /// `UNKNOWN`.
     private long leaderMissingOffset = UNKNOWN;
@@ -176,6 +179,7 @@ final class FollowerSession {
         accepted = true;
         isPushing = true;
         lastContactMs = nowMs;
+        idlePushCount = 0;
     }
 
     /// Ends the session and discards its offsets.
@@ -201,11 +205,25 @@ final class FollowerSession {
     }
 
     void onAck(ReplicaMessage.Ack ack, long nowMs) {
+        if (ack.appendedEnd() > appendedEnd
+                || ack.durableEnd() > durableEnd
+                || ack.highWatermark() > reportedHighWatermark) {
+            idlePushCount = 0;
+        }
         appendedEnd = Math.max(appendedEnd, ack.appendedEnd());
         durableEnd = Math.max(durableEnd, ack.durableEnd());
         reportedHighWatermark = Math.max(reportedHighWatermark, ack.highWatermark());
         hasWaitingReaders = ack.hasWaitingReaders();
         lastContactMs = nowMs;
+    }
+
+    void onIdlePush(long nowMs) {
+        idlePushCount++;
+        lastContactMs = nowMs;
+    }
+
+    int idlePushCount() {
+        return idlePushCount;
     }
 
     void recordContact(long nowMs) {

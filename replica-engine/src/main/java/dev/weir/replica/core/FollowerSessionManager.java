@@ -23,6 +23,11 @@ final class FollowerSessionManager {
     /// sends it a push, which may be empty.
     static final long IDLE_PUSH_MS = 200;
 
+    /// The factor by which that interval grows, up to the lag time, while the follower reports no
+    /// progress. Earlier pushes are seldom lost, and usually wait in a queue. A push to each
+    /// partition at a fixed interval would lengthen that queue faster than a slow node empties it.
+    static final int IDLE_PUSH_BACKOFF_FACTOR = 4;
+
     /// The interval at which a follower is notified again that its session has ended.
     static final long REJECT_INTERVAL_MS = 1_000;
 
@@ -497,14 +502,20 @@ final class FollowerSessionManager {
         for (var follower : followers.values()) {
             var idleMs = context.nowMs() - follower.lastContactMs();
             if (follower.isPushing()) {
-                if (needsPush(follower) && idleMs >= IDLE_PUSH_MS) {
-                    follower.recordContact(context.nowMs());
+                if (needsPush(follower) && idleMs >= idlePushIntervalMs(follower)) {
+                    follower.onIdlePush(context.nowMs());
                     context.emit(new ReplicaEffect.ForcePush(follower.nodeId()));
                 }
             } else if (needsRejection(follower) && idleMs >= REJECT_INTERVAL_MS) {
                 abortSession(follower);
             }
         }
+    }
+
+    private long idlePushIntervalMs(FollowerSession follower) {
+        double intervalMs =
+                IDLE_PUSH_MS * Math.pow(IDLE_PUSH_BACKOFF_FACTOR, follower.idlePushCount());
+        return Math.max(IDLE_PUSH_MS, Math.min((long) intervalMs, context.limits().lagTimeMaxMs()));
     }
 
     private boolean needsRejection(FollowerSession follower) {

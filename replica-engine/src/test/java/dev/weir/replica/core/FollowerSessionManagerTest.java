@@ -367,6 +367,27 @@ class FollowerSessionManagerTest {
     }
 
     @Test
+    void idlePushesBackOffUntilTheFollowerReportsProgress() {
+        leader.open(OTHER, 7, 1, 0, -1);
+        leader.ack(OTHER, 7, 1, 0, 0);
+        appendThreeRecords();
+        leader.flush();
+
+        for (int i = 0; i < 25; i++) {
+            leader.tick(FollowerSessionManager.IDLE_PUSH_MS);
+        }
+        assertThat(leader.take(ReplicaEffect.ForcePush.class)).as("within 5 s").hasSize(3);
+
+        leader.ack(OTHER, 7, 1, 0, 0);
+        leader.tick(FollowerSessionManager.IDLE_PUSH_MS);
+        assertThat(leader.take(ReplicaEffect.ForcePush.class)).isEmpty();
+
+        leader.ack(OTHER, 7, 1, 1, 1);
+        leader.tick(FollowerSessionManager.IDLE_PUSH_MS);
+        assertThat(leader.take(ReplicaEffect.ForcePush.class)).hasSize(1);
+    }
+
+    @Test
     void stopsPushingOnceHighWatermarkIsAcknowledged() {
         leader.open(OTHER, 7, 1, 0, -1);
         appendThreeRecords();
@@ -377,7 +398,9 @@ class FollowerSessionManagerTest {
 
         leader.tick(FollowerSessionManager.IDLE_PUSH_MS);
         assertThat(leader.take(ReplicaEffect.ForcePush.class)).hasSize(1);
-        leader.tick(FollowerSessionManager.IDLE_PUSH_MS);
+        leader.tick(
+                FollowerSessionManager.IDLE_PUSH_BACKOFF_FACTOR
+                        * FollowerSessionManager.IDLE_PUSH_MS);
         assertThat(leader.take(ReplicaEffect.ForcePush.class))
                 .as("an unacknowledged push is retried")
                 .hasSize(1);
