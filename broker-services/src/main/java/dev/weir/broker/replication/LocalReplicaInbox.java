@@ -2,30 +2,44 @@
 package dev.weir.broker.replication;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.mailbox.OutputCork;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.storage.PartitionRegistry;
 
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /// Delivers incoming replication messages to this node's replicas.
 ///
-/// If the replica does not exist here, for example because this node's metadata is stale, a request
-/// to open a session is rejected and any other message is dropped.
+/// A follower may create a new partition before its leader does. Its request to open a session then
+/// waits here until this node has applied the next metadata change. If it were rejected at once,
+/// the retries for hundreds of new partitions would take the time that a slow node needs to create
+/// them. Any other message for a missing replica is dropped.
 ///
 /// Thread-safe. On an event loop, the replica processes the message inline.
 public final class LocalReplicaInbox implements ReplicaInbox {
 
+    /// Further requests for missing replicas are rejected at once.
+    static final int MAX_WAITING_REQUESTS = 20_000;
+
+    private record Follower(int node, TopicIdPartition partition) {}
+
     private final PartitionRegistry partitions;
     private final ReplicaLinks links;
+
+    /// The latest request of each follower whose partition is missing here.
+    private final Map<Follower, ReplicaMessage.OpenSession> waiting = new ConcurrentHashMap<>();
 
     /// @param partitions this node's replicas
     /// @param links sends the rejections
     public LocalReplicaInbox(PartitionRegistry partitions, ReplicaLinks links) {
         this.partitions = partitions;
         this.links = links;
+        partitions.addApplyListener(() -> OutputCork.forEach(waiting.keySet(), this::resume));
     }
 
     @Override
@@ -40,11 +54,26 @@ public final class LocalReplicaInbox implements ReplicaInbox {
         } else if (message instanceof ReplicaMessage.Push push) {
             push.batches().release();
         } else if (message instanceof ReplicaMessage.OpenSession open) {
-            links.send(
-                    fromNode,
-                    lane,
-                    partition,
-                    new ReplicaMessage.Rejected(open.session(), open.leaderEpoch()));
+            var follower = new Follower(fromNode, partition);
+            waiting.put(follower, open);
+            // The replica is offline, or has been created since the first lookup.
+            if (partitions.find(partition).isPresent() || waiting.size() > MAX_WAITING_REQUESTS) {
+                resume(follower);
+            }
+        }
+    }
+
+    private void resume(Follower follower) {
+        var open = waiting.remove(follower);
+        if (open == null) {
+            return;
+        }
+        var replica = find(follower.partition);
+        if (replica.isPresent()) {
+            replica.get().receive(follower.node, open.lane(), open);
+        } else {
+            var rejection = new ReplicaMessage.Rejected(open.session(), open.leaderEpoch());
+            links.send(follower.node, open.lane(), follower.partition, rejection);
         }
     }
 

@@ -20,8 +20,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Thread-safe. Holds at most one entry for each partition of the stream.
 final class SessionRetryLimiter {
 
-    /// The average number of retries that are sent per [ReplicationStream#TICK_MS] at most.
-    static final int RETRIES_PER_TICK = 50;
+    /// The average number of retries that are sent per [ReplicationStream#TICK_MS] at most. It can
+    /// be low, because a leader keeps a request that it cannot handle yet.
+    static final int RETRIES_PER_TICK = 5;
 
     /// The number of ticks without an attempt after which a follower has given up its request, for
     /// example because the leader has changed.

@@ -35,6 +35,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -113,6 +114,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     /// Held while metadata is applied and while partitions are reopened, so a reopen delays the
     /// next image.
     private final ReentrantLock applyLock = new ReentrantLock();
+
+    private final List<Runnable> applyListeners = new CopyOnWriteArrayList<>();
 
     private final Condition imageApplied = applyLock.newCondition();
 
@@ -224,6 +227,12 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         } finally {
             applyLock.unlock();
         }
+        applyListeners.forEach(Runnable::run);
+    }
+
+    @Override
+    public void addApplyListener(Runnable listener) {
+        applyListeners.add(listener);
     }
 
     @GuardedBy("applyLock")

@@ -93,6 +93,11 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
     }
 
     @Override
+    public void addApplyListener(Runnable listener) {
+        directories.values().forEach(directory -> directory.addApplyListener(listener));
+    }
+
+    @Override
     public Collection<Partition> all() {
         var all = new ArrayList<>(unavailable.values());
         directories.values().forEach(directory -> all.addAll(directory.all()));

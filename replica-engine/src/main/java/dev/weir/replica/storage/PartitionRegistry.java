@@ -32,6 +32,10 @@ public interface PartitionRegistry {
     /// @param changes at most one change per partition, in any order
     void apply(long metadataOffset, List<ReplicaAssignmentChange> changes);
 
+    /// Registers an action that runs whenever [#apply] has finished with a data directory, on the
+    /// thread that did the work. The action must not block. Thread-safe.
+    default void addApplyListener(Runnable listener) {}
+
     /// Returns the salvage steps of a partition, or empty if it is in no usable directory here.
     default Optional<ReplicaSalvage> salvage(TopicIdPartition id) {
         return Optional.empty();
