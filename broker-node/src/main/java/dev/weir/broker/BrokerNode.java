@@ -346,6 +346,7 @@ public final class BrokerNode implements AutoCloseable {
         metadata.monitorStalls(stallMonitor::stallMs, stallMonitor::eventLoopAgeMs);
         for (var worker : loops.workerLoops()) {
             RequestScheduler.install(worker, stallMonitor::workerQueueAgeMs);
+            pauses.watch(worker);
         }
 
         warnIfOlderCopy(data, metadata);

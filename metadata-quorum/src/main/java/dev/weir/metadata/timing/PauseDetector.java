@@ -1,14 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.timing;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.metadata.timing.core.PauseHistory;
 
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /// Detects periods in which this process could not run, such as garbage collection pauses, so that
 /// timeouts can exclude them. A daemon thread wakes twice per second and passes the time to a
 /// [PauseHistory]. Pauses affect the whole JVM, so there is one instance.
+///
+/// A CPU limit stops a process for less than 100 ms at a time, which that thread does not notice,
+/// while a busy thread falls seconds behind. The lateness of [watched][#watch] event loops
+/// therefore extends timeouts too. It does not count as a pause.
 ///
 /// The thread must never log or do other I/O: if it blocked, the process would appear to be paused
 /// and no stall would be detected. Thread-safe.
@@ -19,7 +28,10 @@ public final class PauseDetector {
 
     private final PauseHistory history = new PauseHistory(TICK_MS, nowMs());
 
-    private PauseDetector() {}
+    @GuardedBy("this")
+    private final Map<ScheduledExecutorService, PauseHistory> eventLoops = new HashMap<>();
+
+    PauseDetector() {}
 
     /// Returns the detector of this JVM. The first call starts it.
     public static PauseDetector instance() {
@@ -48,9 +60,25 @@ public final class PauseDetector {
         return history.recentPausesMs(periodMs, nowMs());
     }
 
-    /// See [PauseHistory#timeoutExtensionMs].
+    /// Returns the longest [PauseHistory#timeoutExtensionMs] of the process and its watched event
+    /// loops.
     public synchronized long timeoutExtensionMs() {
-        return history.timeoutExtensionMs();
+        long extensionMs = history.timeoutExtensionMs();
+        for (var loop : eventLoops.values()) {
+            extensionMs = Math.max(extensionMs, loop.timeoutExtensionMs());
+        }
+        return extensionMs;
+    }
+
+    /// Measures the lateness of a single-threaded event loop until it is shut down.
+    public void watch(ScheduledExecutorService loop) {
+        var lateness = new PauseHistory(TICK_MS, nowMs());
+        synchronized (this) {
+            eventLoops.put(loop, lateness);
+        }
+        var _ =
+                loop.scheduleWithFixedDelay(
+                        () -> tick(lateness), TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
     }
 
     private void run() {
@@ -66,6 +94,11 @@ public final class PauseDetector {
 
     private synchronized void tick() {
         history.tick(nowMs());
+        eventLoops.keySet().removeIf(ScheduledExecutorService::isShutdown);
+    }
+
+    private synchronized void tick(PauseHistory lateness) {
+        lateness.tick(nowMs());
     }
 
     private static long nowMs() {
