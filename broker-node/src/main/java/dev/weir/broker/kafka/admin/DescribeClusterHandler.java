@@ -46,12 +46,13 @@ record DescribeClusterHandler(KafkaClusterView node)
             response.setClusterAuthorizedOperations(
                     AuthorizedOperations.ofCluster(node.metadata().view(call.caller())));
         }
-        node.withoutShutDown(node.brokers())
-                .forEach(broker -> response.brokers().add(describe(broker)));
+        var running = node.withoutShutDown(node.brokers());
+        running.forEach(broker -> response.brokers().add(describe(broker)));
         if (request.includeFencedBrokers() && !node.isGateway()) {
+            var runningIds = running.stream().map(Broker::id).toList();
             node.metadata().brokers().values().stream()
                     .filter(broker -> broker.isFenced() || broker.isShuttingDown())
-                    .filter(broker -> response.brokers().find(broker.nodeId()) == null)
+                    .filter(broker -> !runningIds.contains(broker.nodeId()))
                     .map(Broker::of)
                     .forEach(fenced -> response.brokers().add(describe(fenced).setIsFenced(true)));
         }

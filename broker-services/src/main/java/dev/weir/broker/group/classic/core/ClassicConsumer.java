@@ -4,7 +4,7 @@ package dev.weir.broker.group.classic.core;
 import java.util.SortedMap;
 import java.util.SortedSet;
 
-/// What the coordinator needs to know about a classic member to compute its assignment. Partitions
+/// The subscription and partitions of a classic member, for computing its assignment. Partitions
 /// are given as indexes by topic name.
 ///
 /// @param topics the subscribed topics that the member may describe

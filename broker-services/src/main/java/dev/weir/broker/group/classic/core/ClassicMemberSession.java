@@ -95,7 +95,8 @@ final class ClassicMemberSession {
                 ConsumerProtocolParser.partitions(member.assignment()).orElseGet(TreeMap::new);
         assigned.values().removeIf(Set::isEmpty);
         var topics = new TreeSet<>(member.topics().orElse(List.of()));
-        Predicate<String> isAllowed = mayDescribe == null ? assigned::containsKey : mayDescribe;
+        Predicate<String> isAllowed =
+                mayDescribe == null ? assigned.keySet()::contains : mayDescribe;
         topics.removeIf(isAllowed.negate());
         return new ClassicConsumer(
                 member,

@@ -3,7 +3,6 @@ package dev.weir.broker.group.classic.core;
 
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -87,7 +86,9 @@ public final class ConsumerProtocolParser {
         partitions.forEach(
                 (topic, indexes) -> {
                     bytes.putShort((short) topic.length());
-                    bytes.put(topic.getBytes(StandardCharsets.US_ASCII)).putInt(indexes.size());
+                    // Topic names are ASCII.
+                    topic.chars().forEach(character -> bytes.put((byte) character));
+                    bytes.putInt(indexes.size());
                     indexes.forEach(bytes::putInt);
                 });
         return OpaqueBytes.of(bytes.putInt(-1).array());
