@@ -10,6 +10,9 @@ import java.util.UUID;
 /// @param leaderBytes what a leader may still append; at least `followerBytes`
 public record DiskHeadroom(UUID directoryId, long followerBytes, long leaderBytes) {
 
+    /// The value of `followerBytes` from which no client needs to be limited.
+    public static final long AMPLE_BYTES = 256L << 20;
+
     /// The headroom of a log that is not open.
     public static final DiskHeadroom UNLIMITED =
             new DiskHeadroom(new UUID(0, 0), Long.MAX_VALUE, Long.MAX_VALUE);

@@ -104,7 +104,8 @@ public interface Partition {
         return 0;
     }
 
-    /// See [dev.weir.log.PartitionLog#diskHeadroom]. It is unlimited while the log is not open.
+    /// Returns the space for a coordinator's log on this replica's disk, or on that of a follower
+    /// which has less and which the minimum ISR needs. It is unlimited while the log is not open.
     default DiskHeadroom diskHeadroom() {
         return DiskHeadroom.UNLIMITED;
     }

@@ -213,14 +213,15 @@ final class FrameReader {
                             numbers[Ack.DURABLE_END_FIELD_NUMBER],
                             numbers[Ack.HIGH_WATERMARK_FIELD_NUMBER],
                             numbers[Ack.READERS_WAITING_FIELD_NUMBER] != 0,
-                            credit(numbers[Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER]));
+                            limit(numbers[Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER]),
+                            limit(numbers[Ack.HEADROOM_BYTES_PLUS_ONE_FIELD_NUMBER]));
             default -> throw noBody();
         };
     }
 
-    /// Nodes of a version without the catch-up throttle omit the field, which means no limit.
-    private static long credit(long plusOne) {
-        return plusOne <= 0 ? ReplicaMessage.Ack.UNLIMITED_CREDIT : plusOne - 1;
+    /// Nodes of earlier versions omit the field, which means no limit.
+    private static long limit(long plusOne) {
+        return plusOne <= 0 ? Long.MAX_VALUE : plusOne - 1;
     }
 
     private ReplicaMessage toFollower() throws IOException {

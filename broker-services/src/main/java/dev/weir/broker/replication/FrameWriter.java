@@ -181,7 +181,12 @@ final class FrameWriter {
                             + int32(
                                     Ack.READERS_WAITING_FIELD_NUMBER,
                                     ack.hasWaitingReaders() ? 1 : 0)
-                            + int64(Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER, creditPlusOne(ack));
+                            + int64(
+                                    Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER,
+                                    limitPlusOne(ack.creditBytes()))
+                            + int64(
+                                    Ack.HEADROOM_BYTES_PLUS_ONE_FIELD_NUMBER,
+                                    limitPlusOne(ack.headroomBytes()));
             case ReplicaMessage.Diverged diverged ->
                     int32(Diverged.EPOCH_PLUS_ONE_FIELD_NUMBER, diverged.epoch() + 1)
                             + int64(Diverged.END_OFFSET_FIELD_NUMBER, diverged.endOffset())
@@ -233,7 +238,11 @@ final class FrameWriter {
                 out.writeInt64(Ack.DURABLE_END_FIELD_NUMBER, ack.durableEnd());
                 out.writeInt64(Ack.HIGH_WATERMARK_FIELD_NUMBER, ack.highWatermark());
                 out.writeBool(Ack.READERS_WAITING_FIELD_NUMBER, ack.hasWaitingReaders());
-                out.writeInt64(Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER, creditPlusOne(ack));
+                out.writeInt64(
+                        Ack.CREDIT_BYTES_PLUS_ONE_FIELD_NUMBER, limitPlusOne(ack.creditBytes()));
+                out.writeInt64(
+                        Ack.HEADROOM_BYTES_PLUS_ONE_FIELD_NUMBER,
+                        limitPlusOne(ack.headroomBytes()));
             }
             case ReplicaMessage.Diverged diverged -> {
                 out.writeInt32(Diverged.EPOCH_PLUS_ONE_FIELD_NUMBER, diverged.epoch() + 1);
@@ -260,8 +269,9 @@ final class FrameWriter {
         }
     }
 
-    private static long creditPlusOne(ReplicaMessage.Ack ack) {
-        return ack.creditBytes() == ReplicaMessage.Ack.UNLIMITED_CREDIT ? 0 : ack.creditBytes() + 1;
+    /// Encodes [Long#MAX_VALUE], which means no limit, as 0.
+    private static long limitPlusOne(long bytes) {
+        return bytes == Long.MAX_VALUE ? 0 : bytes + 1;
     }
 
     private static void bytes(

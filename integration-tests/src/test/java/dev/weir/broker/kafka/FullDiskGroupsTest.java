@@ -57,6 +57,7 @@ class FullDiskGroupsTest {
 
     @TempDir private Path directory;
     private List<SimulatedDisk> disks;
+    private List<ReservedSpaceDisk> guarded;
     private TestCluster cluster;
     private WeirClient client;
     private Admin admin;
@@ -133,11 +134,39 @@ class FullDiskGroupsTest {
         await("the follower is in sync").until(() -> partitionOf(other).isr().contains(1));
     }
 
+    @Test
+    @Tag("long")
+    void ownerCannotFillTheFollowersOfACoordinatorThatHasSpace() throws Exception {
+        start(3, 50 * MIB);
+        var groups =
+                IntStream.range(0, 600)
+                        .mapToObj(i -> "group-" + i)
+                        .filter(group -> partitionOf(group).leader().orElseThrow() == 3)
+                        .iterator();
+        // One full follower limits nobody, because the minimum ISR does not need it.
+        for (int i = 0; i < 15; i++) {
+            assertThat(commit(2, groups.next(), PARTITIONS)).isEqualTo(Errors.NONE);
+        }
+
+        fill(2, 50 * MIB);
+        String refused;
+        do {
+            refused = groups.next();
+        } while (commit(2, refused, PARTITIONS) == Errors.NONE);
+
+        assertThat(disks.get(1).usableBytes(ROOT)).isGreaterThan(42 * MIB);
+        assertThat(commit(LIGHT, groups.next(), 1)).isEqualTo(Errors.NONE);
+
+        disks.get(1).limitTo(CAPACITY_BYTES);
+        var group = refused;
+        await("the limit ends").until(() -> commit(2, group, PARTITIONS) == Errors.NONE);
+    }
+
     /// Starts a cluster in which node 1 has a full disk with `freeBytes` of its reserve left.
     private void start(int nodes, long freeBytes) throws Exception {
         disks = Stream.generate(SimulatedDisk::new).limit(nodes).toList();
         disks.forEach(disk -> disk.limitTo(CAPACITY_BYTES));
-        var guarded = disks.stream().map(FullDiskGroupsTest::withReserve).toList();
+        guarded = disks.stream().map(FullDiskGroupsTest::withReserve).toList();
         cluster =
                 TestCluster.builder(directory)
                         .nodes(nodes)
@@ -147,14 +176,18 @@ class FullDiskGroupsTest {
         client = WeirClient.connect(cluster.bootstrap());
         admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()));
         cluster.createTopic(TOPIC, PARTITIONS);
-        var disk = disks.getFirst();
-        disk.limitTo(CAPACITY_BYTES - disk.usableBytes(ROOT) + freeBytes);
-        // A rejected write makes the node check the free space from now on.
-        try (var file = guarded.getFirst().create(ROOT.resolve("probe.log"))) {
-            assertThatThrownBy(() -> file.allocate(0, CAPACITY_BYTES)).hasMessageContaining("full");
-        }
+        fill(1, freeBytes);
         admin.listConsumerGroupOffsets("creates-the-topic").all().get();
         cluster.awaitMetadataSync();
+    }
+
+    private void fill(int node, long freeBytes) {
+        var disk = disks.get(node - 1);
+        disk.limitTo(CAPACITY_BYTES - disk.usableBytes(ROOT) + freeBytes);
+        // A rejected write makes the node check the free space from now on.
+        try (var file = guarded.get(node - 1).create(ROOT.resolve("probe.log"))) {
+            assertThatThrownBy(() -> file.allocate(0, CAPACITY_BYTES)).hasMessageContaining("full");
+        }
     }
 
     private static ReservedSpaceDisk withReserve(SimulatedDisk disk) {

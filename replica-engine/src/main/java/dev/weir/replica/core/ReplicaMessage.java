@@ -134,6 +134,8 @@ public sealed interface ReplicaMessage {
     ///   watermark
     /// @param creditBytes the total size of the throttled pushes that the follower accepts in this
     ///   session, or [#UNLIMITED_CREDIT]; the leader starts none once it has sent that much
+    /// @param headroomBytes the space that the follower's disk has left for a coordinator's log, at
+    ///   least 0; [#AMPLE_HEADROOM] for other logs, and unless the space is low
     record Ack(
             ReplicationSessionId session,
             int leaderEpoch,
@@ -141,12 +143,16 @@ public sealed interface ReplicaMessage {
             long durableEnd,
             long highWatermark,
             boolean hasWaitingReaders,
-            long creditBytes)
+            long creditBytes,
+            long headroomBytes)
             implements ToLeader {
         /// The credit of a follower that does not limit its incoming traffic.
         public static final long UNLIMITED_CREDIT = Long.MAX_VALUE;
 
-        /// Creates an acknowledgement with unlimited credit.
+        /// The headroom of a follower that reports no shortage of disk space.
+        public static final long AMPLE_HEADROOM = Long.MAX_VALUE;
+
+        /// Creates an acknowledgement with unlimited credit and ample headroom.
         public Ack(
                 ReplicationSessionId session,
                 int leaderEpoch,
@@ -161,7 +167,8 @@ public sealed interface ReplicaMessage {
                     durableEnd,
                     highWatermark,
                     hasWaitingReaders,
-                    UNLIMITED_CREDIT);
+                    UNLIMITED_CREDIT,
+                    AMPLE_HEADROOM);
         }
 
         public Ack withCredit(long bytes) {
@@ -172,6 +179,19 @@ public sealed interface ReplicaMessage {
                     durableEnd,
                     highWatermark,
                     hasWaitingReaders,
+                    bytes,
+                    headroomBytes);
+        }
+
+        public Ack withHeadroom(long bytes) {
+            return new Ack(
+                    session,
+                    leaderEpoch,
+                    appendedEnd,
+                    durableEnd,
+                    highWatermark,
+                    hasWaitingReaders,
+                    creditBytes,
                     bytes);
         }
     }

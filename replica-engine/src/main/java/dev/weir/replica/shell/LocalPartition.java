@@ -363,7 +363,7 @@ public final class LocalPartition implements Partition {
 
     @Override
     public DiskHeadroom diskHeadroom() {
-        return log.diskHeadroom();
+        return processor.diskHeadroom();
     }
 
     @Override
@@ -506,6 +506,15 @@ public final class LocalPartition implements Partition {
     public void checkCompactionLag() {
         if (compaction.hasMaxLag() || log.isDiskReserveLow()) {
             clean();
+        }
+    }
+
+    /// Asks the followers for their disk space while it limits clients. Refused clients cause no
+    /// acknowledgements, so the limit would otherwise outlast the shortage. Must be called every
+    /// few seconds.
+    public void refreshFollowerHeadroom() {
+        if (processor.isRequiredFollowerLow()) {
+            mailbox.post(new PartitionMailboxMessage.RequestAcks());
         }
     }
 

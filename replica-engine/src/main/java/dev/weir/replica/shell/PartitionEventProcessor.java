@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.shell;
 
+import dev.weir.log.DiskHeadroom;
 import dev.weir.log.FlushResult;
 import dev.weir.log.FlushTicket;
 import dev.weir.log.LogConfig;
@@ -57,6 +58,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     private final LogCleanupCoordinator cleanup;
     private final FollowerPushStreams pushStreams;
     private final CatchUpCreditIssuer credit;
+    private final DiskHeadroomTracker disks;
     private final DeferredEffects deferredEffects;
     private final AppendRejectionTracker appendRejections;
     private final LookupsAwaitingFlush<Runnable> flushWaiters = new LookupsAwaitingFlush<>();
@@ -106,6 +108,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 new CatchUpCreditIssuer(
                         context.ports().throttles().incoming(),
                         () -> post(new PartitionMailboxMessage.ThrottleGranted()));
+        this.disks = new DiskHeadroomTracker(log::diskHeadroom);
         this.deferredEffects = new DeferredEffects(log.partition(), context.ports());
         this.appendRejections = new AppendRejectionTracker(log.partition());
         this.view = replica.view();
@@ -121,6 +124,16 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
 
     ReplicaStateSnapshot view() {
         return view;
+    }
+
+    /// See [DiskHeadroomTracker#headroom]. Thread-safe.
+    DiskHeadroom diskHeadroom() {
+        return disks.headroom();
+    }
+
+    /// See [DiskHeadroomTracker#isRequiredFollowerLow]. Thread-safe.
+    boolean isRequiredFollowerLow() {
+        return disks.isRequiredFollowerLow();
     }
 
     /// Returns whether an append was recently rejected for lack of space. Thread-safe.
@@ -178,9 +191,11 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 var priority = CatchUpPriority.of(image.assignment(), image.config());
                 pushStreams.setPriority(priority);
                 credit.setPriority(priority);
+                disks.onImage(image, config);
                 step(image);
             }
             case PartitionMailboxMessage.Clean _ -> clean();
+            case PartitionMailboxMessage.RequestAcks _ -> pushStreams.forcePushAll();
             case PartitionMailboxMessage.FreeSpace _ -> freeSpace();
             case PartitionMailboxMessage.LogStartCheckpointed(var written) -> {
                 cleanup.onLogStartCheckpointed(written);
@@ -247,8 +262,10 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 pushedHighWatermark = push.highWatermark();
                 credit.onPush(push);
             }
-            case ReplicaEvent.Received(int follower, ReplicaMessage.Ack ack) ->
-                    pushStreams.onAck(follower, ack);
+            case ReplicaEvent.Received(int follower, ReplicaMessage.Ack ack) -> {
+                pushStreams.onAck(follower, ack);
+                disks.onAck(follower, ack);
+            }
             default -> {
                 // Other events concern only the state machine.
             }
@@ -384,7 +401,8 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                         ReplicaEffect.SendToCoordinator _,
                         ReplicaEffect.ConfirmFsync _ ->
                         deferredEffects.add(effect);
-                case ReplicaEffect.Send send -> deferredEffects.add(credit.withCredit(send));
+                case ReplicaEffect.Send send ->
+                        deferredEffects.add(credit.withCredit(disks.withHeadroom(send)));
                 case ReplicaEffect.ReleasePushed _ -> releasePush();
                 case ReplicaEffect.StartPush stream ->
                         pushStreams.start(stream, replica.view().role().leaderEpoch());

@@ -40,6 +40,9 @@ sealed interface PartitionMailboxMessage {
     /// Runs retention and compaction.
     record Clean() implements PartitionMailboxMessage {}
 
+    /// Makes a leader send a push to each follower, which responds with an acknowledgement.
+    record RequestAcks() implements PartitionMailboxMessage {}
+
     /// Like [Clean], but first frees the preallocated space of the active segment.
     record FreeSpace() implements PartitionMailboxMessage {}
 

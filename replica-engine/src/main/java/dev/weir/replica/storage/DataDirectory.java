@@ -86,6 +86,8 @@ public final class DataDirectory implements AutoCloseable {
     /// One check seals an overdue segment, and the next one compacts it.
     private static final long COMPACTION_LAG_CHECK_MS = 5_000;
 
+    private static final long FOLLOWER_HEADROOM_CHECK_MS = 5_000;
+
     private static final long SPACE_CHECK_MS = 1_000;
 
     /// Above this free space, no coordinator depends on the exact value.
@@ -646,6 +648,10 @@ public final class DataDirectory implements AutoCloseable {
         schedule(FILE_CHECK_MS, "file check", this::checkFiles);
         schedule(retentionCheckMs, "retention", partitions::clean);
         schedule(COMPACTION_LAG_CHECK_MS, "compaction lag check", partitions::checkCompactionLag);
+        schedule(
+                FOLLOWER_HEADROOM_CHECK_MS,
+                "follower headroom check",
+                partitions::refreshFollowerHeadroom);
         schedule(SPACE_CHECK_MS, "free space check", this::checkSpace);
         schedule(CLOCK_CHECKPOINT_MS, "clock checkpoint", this::writeClockCheckpoint);
         schedule(STRAY_CHECK_MS, "deletion of expired files", this::deleteExpired);

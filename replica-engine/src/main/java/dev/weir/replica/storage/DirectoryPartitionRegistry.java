@@ -809,6 +809,11 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         openPartitions().forEach(LocalPartition::checkCompactionLag);
     }
 
+    /// See [LocalPartition#refreshFollowerHeadroom].
+    void refreshFollowerHeadroom() {
+        openPartitions().forEach(LocalPartition::refreshFollowerHeadroom);
+    }
+
     /// Deletes expired stray partitions. Blocks on the disk.
     void removeStrays() {
         strays.deleteExpired();

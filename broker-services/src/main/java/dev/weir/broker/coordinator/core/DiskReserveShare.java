@@ -2,12 +2,14 @@
 package dev.weir.broker.coordinator.core;
 
 import dev.weir.common.ResourceOwner;
+import dev.weir.log.DiskHeadroom;
 
 import java.util.HashMap;
 import java.util.Map;
 
 /// Divides the space that a nearly full disk has left for a coordinator's logs among users and
-/// addresses (ADR 0047). All shards of a coordinator on that disk use the same instance.
+/// addresses (ADR 0047). All shards of a coordinator that depend on that disk, whether it is their
+/// own or a follower's, use the same instance.
 ///
 /// As with [dev.weir.common.FairShare], an owner may use a fraction of what is free, so the
 /// heaviest owner is refused first. Its usage is what it has written recently, and for a request
@@ -23,9 +25,6 @@ import java.util.Map;
 ///
 /// Not thread-safe: used only on the coordinator thread.
 public final class DiskReserveShare {
-
-    /// With more space than this, nothing is counted or refused.
-    private static final long AMPLE_BYTES = 256L << 20;
 
     private static final int REQUEST_DIVISOR = 2;
     private static final int USAGE_DIVISOR = 8;
@@ -106,7 +105,7 @@ public final class DiskReserveShare {
 
     /// Returns `false` if the disk has so much space that callers need not estimate any sizes.
     public boolean isLimited() {
-        return followerBytes < AMPLE_BYTES;
+        return followerBytes < DiskHeadroom.AMPLE_BYTES;
     }
 
     /// Returns whether an owner may write `bytes` now. It may always write none.
