@@ -10,6 +10,7 @@ import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.controller.core.CommandOutcome;
+import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.FeatureLevelSet;
@@ -20,20 +21,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /// Submits an admin command to the controller and waits until this node has applied the resulting
 /// metadata change, so that the caller's next request to this node sees it.
 ///
-/// @param metadata provides the connection to the controller
-/// @param appliedOffset the metadata offset that this node's replicas have applied
-public record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker appliedOffset) {
+/// Thread-safe.
+public final class CommandSubmitter {
 
     private static final Logger LOG = LoggerFactory.getLogger(CommandSubmitter.class);
 
     /// How long to wait for this node's replicas to apply a change that is already committed.
     private static final long APPLY_TIMEOUT_MS = 10_000;
+
+    private final MetadataSource metadata;
+    private final AppliedOffsetTracker appliedOffset;
+    private final InFlightCommandLimiter limiter = new InFlightCommandLimiter();
+
+    /// @param metadata provides the connection to the controller
+    /// @param appliedOffset the metadata offset that this node's replicas have applied
+    public CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker appliedOffset) {
+        this.metadata = metadata;
+        this.appliedOffset = appliedOffset;
+    }
+
+    public MetadataSource metadata() {
+        return metadata;
+    }
 
     /// Submits a command. Completes when the change is committed and applied by this node's
     /// replicas, or at most [#APPLY_TIMEOUT_MS] after the commit.
@@ -44,36 +60,53 @@ public record CommandSubmitter(MetadataSource metadata, AppliedOffsetTracker app
     public <R extends CommandResult> CompletionStage<CommittedCommandResult<R>> submit(
             ControllerCommand command, Class<R> resultType, RequestContext caller) {
         long timeoutMs = caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
-        return send(withAuthor(command, caller), resultType, timeoutMs);
+        long deadlineMs = StreamTimer.nowMs() + timeoutMs;
+        var attributed = withAuthor(command, caller);
+        var sent =
+                limiter.submit(
+                        caller.owner().withoutClientId(),
+                        () -> send(attributed, deadlineMs - StreamTimer.nowMs()));
+        return awaitApplied(sent, attributed, resultType);
     }
 
     /// Like [#submit], for a change that the cluster makes without a request.
     public <R extends CommandResult> CompletionStage<CommittedCommandResult<R>> submitWithoutAuthor(
             ControllerCommand command, Class<R> resultType) {
-        return send(command, resultType, ApiLimits.ACK_TIMEOUT_MS);
+        return awaitApplied(send(command, ApiLimits.ACK_TIMEOUT_MS), command, resultType);
     }
 
-    private <R extends CommandResult> CompletionStage<CommittedCommandResult<R>> send(
-            ControllerCommand command, Class<R> resultType, long timeoutMs) {
-        return metadata.gateway()
-                .submit(command, Duration.ofMillis(timeoutMs))
-                .thenCompose(
-                        outcome -> {
-                            if (!(outcome instanceof CommandOutcome.Committed committed)) {
-                                throw new ApiException(
-                                        command.isIdempotent()
-                                                ? ControllerErrors.ofIdempotent(outcome)
-                                                : ControllerErrors.of(outcome));
-                            }
-                            long offset = committed.metadataOffset();
-                            var change =
-                                    new CommittedCommandResult<>(
-                                            resultType.cast(committed.result()), offset);
-                            return appliedOffset
-                                    .awaitAtLeast(offset)
-                                    .orTimeout(APPLY_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                                    .handle((_, timeout) -> warnIfNotApplied(change, timeout));
-                        });
+    private CompletionStage<CommandOutcome> send(ControllerCommand command, long timeoutMs) {
+        if (timeoutMs <= 0) {
+            var rejection =
+                    new CommandRejection(
+                            CommandRejection.Code.BUSY,
+                            "the command timed out behind earlier commands of the same client;"
+                                    + " retry it");
+            return CompletableFuture.completedStage(
+                    new CommandOutcome.Rejected(rejection, metadata.image().offset()));
+        }
+        return metadata.gateway().submit(command, Duration.ofMillis(timeoutMs));
+    }
+
+    private <R extends CommandResult> CompletionStage<CommittedCommandResult<R>> awaitApplied(
+            CompletionStage<CommandOutcome> sent, ControllerCommand command, Class<R> resultType) {
+        return sent.thenCompose(
+                outcome -> {
+                    if (!(outcome instanceof CommandOutcome.Committed committed)) {
+                        throw new ApiException(
+                                command.isIdempotent()
+                                        ? ControllerErrors.ofIdempotent(outcome)
+                                        : ControllerErrors.of(outcome));
+                    }
+                    long offset = committed.metadataOffset();
+                    var change =
+                            new CommittedCommandResult<>(
+                                    resultType.cast(committed.result()), offset);
+                    return appliedOffset
+                            .awaitAtLeast(offset)
+                            .orTimeout(APPLY_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                            .handle((_, timeout) -> warnIfNotApplied(change, timeout));
+                });
     }
 
     /// Attaches the caller as the author of the change. Voter changes have no author, because they

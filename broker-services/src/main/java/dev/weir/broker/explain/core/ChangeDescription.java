@@ -36,6 +36,7 @@ import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -119,6 +120,10 @@ public record ChangeDescription(
         if (removal.isPresent()) {
             return removal;
         }
+        var several = severalTopics(actor, change);
+        if (several.isPresent()) {
+            return several;
+        }
         // A membership change may only accompany another change, such as a registration.
         var first =
                 records.stream()
@@ -155,6 +160,33 @@ public record ChangeDescription(
             case SecurityRecord _ -> Optional.of(SecurityChangeSummary.of(actor, change));
             default -> ofNode(first, change.before());
         };
+    }
+
+    /// Describes a batch that creates, deletes or expands more than one topic. The controller does
+    /// not mix these kinds in one batch.
+    private static Optional<ChangeDescription> severalTopics(
+            String actor, MetadataHistoryEntry change) {
+        var records = change.batch().records();
+        var names = new LinkedHashSet<String>();
+        for (var record : records) {
+            if (record instanceof TopicDeleted(var id)) {
+                name(id, change).ifPresent(names::add);
+            } else if (record instanceof PartitionCreated created) {
+                name(created.topicId(), change).ifPresent(names::add);
+            }
+        }
+        if (names.size() < 2) {
+            return Optional.empty();
+        }
+        var verb =
+                switch (records.getFirst()) {
+                    case TopicCreated _ -> "created";
+                    case TopicDeleted _ -> "deleted";
+                    default -> "expanded";
+                };
+        // The text has every name, because a search of the history must find each topic.
+        var text = "%s %s topics %s".formatted(actor, verb, String.join(", ", names));
+        return Optional.of(new ChangeDescription(text, "", List.copyOf(names), List.of()));
     }
 
     private static ChangeDescription lossAcknowledged(String actor, MetadataHistoryEntry change) {

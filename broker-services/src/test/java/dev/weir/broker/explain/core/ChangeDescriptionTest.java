@@ -12,11 +12,13 @@ import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 
 import org.junit.jupiter.api.Test;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -46,6 +48,32 @@ class ChangeDescriptionTest {
         assertThat(description.text()).isEqualTo("admin deleted topic t");
         assertThat(description.detail()).isEqualTo("It had 1 partition, 3 replicas.");
         assertThat(description.topics()).containsExactly("t");
+    }
+
+    @Test
+    void namesEveryVisibleTopicOfASharedBatch() {
+        var state = before.topics().topic("t").orElseThrow().partitions().getFirst();
+        var creations = new ArrayList<MetadataRecord>();
+        var deletions = new ArrayList<MetadataRecord>();
+        for (var name : List.of("a", "hidden", "b")) {
+            var id = new UUID(7, name.hashCode());
+            creations.addAll(
+                    List.of(new TopicCreated(id, name), new PartitionCreated(id, 0, state)));
+            deletions.add(new TopicDeleted(id));
+        }
+
+        assertThat(visibleText(before, creations)).isEqualTo("admin created topics a, b");
+        assertThat(visibleText(before.with(creations), deletions))
+                .isEqualTo("admin deleted topics a, b");
+    }
+
+    private static String visibleText(ClusterImage image, List<MetadataRecord> records) {
+        var batch = new MetadataBatch(1, 1, records, Optional.of(ADMIN));
+        var entry = new MetadataHistoryEntry(8, 1_000, batch, image, image.with(records));
+        return ChangeDescription.of(
+                        entry, new Visibility(name -> !name.equals("hidden"), _ -> true))
+                .orElseThrow()
+                .text();
     }
 
     @Test

@@ -86,9 +86,10 @@ public final class ActiveController {
     private static final CommandOutcome LEADERSHIP_LOST =
             new Unknown("the controller lost leadership while the change was being committed");
 
-    /// The number of proposals in flight from which ISR changes wait, and then share a batch. When
-    /// a node restarts, every partition changes its ISR, and each batch is work for all nodes.
-    static final int MAX_PROPOSALS_FOR_ISR_CHANGES = 16;
+    /// The number of proposals in flight from which changes of ISRs and of topics wait, and then
+    /// share a batch. Both come in bursts, such as after the restart of a node, and each batch is
+    /// work for all nodes.
+    static final int MAX_PROPOSALS_BEFORE_SHARING = 16;
 
     private final ControllerSettings settings;
     private final ConfigValidator configValidator;
@@ -415,9 +416,12 @@ public final class ActiveController {
         while (phase instanceof Phase.Active(var term, var pending)
                 && !waiting.isEmpty()
                 && hasCapacityFor(waiting.element(), pending)) {
-            if (waiting.element().command() instanceof AlterPartition
-                    && pending.inFlightCount() == MAX_PROPOSALS_FOR_ISR_CHANGES - 1) {
+            var next = waiting.element().command();
+            if (next instanceof AlterPartition
+                    && pending.inFlightCount() == MAX_PROPOSALS_BEFORE_SHARING - 1) {
                 decideWaitingIsrChanges(term, pending, effects);
+            } else if (TopicChangeBatch.isShareable(next)) {
+                decideWaitingTopicChanges(term, pending, effects);
             } else {
                 decide(waiting.remove(), term, pending, effects);
             }
@@ -442,9 +446,35 @@ public final class ActiveController {
     }
 
     private boolean hasCapacityFor(CommandReceived received, PendingProposals pending) {
+        var command = received.command();
+        boolean canShareBatch =
+                command instanceof AlterPartition || TopicChangeBatch.isShareable(command);
         return mayPropose(pending)
-                && !(received.command() instanceof AlterPartition
-                        && pending.inFlightCount() >= MAX_PROPOSALS_FOR_ISR_CHANGES);
+                && !(canShareBatch && pending.inFlightCount() >= MAX_PROPOSALS_BEFORE_SHARING);
+    }
+
+    /// Proposes the topic changes at the head of the queue as one batch.
+    private void decideWaitingTopicChanges(
+            long term, PendingProposals pending, List<ControllerEffect> effects) {
+        var first = waiting.element().command();
+        var batch = new TopicChangeBatch(first, pending, context(pending));
+        while (!waiting.isEmpty() && batch.tryAdd(waiting.element())) {
+            waiting.remove();
+        }
+        if (batch.commandCount() == 0) {
+            // The first command alone is too large for a batch.
+            decide(waiting.remove(), term, pending, effects);
+        } else if (!batch.records().isEmpty()) {
+            propose(
+                    batch.records(),
+                    first.requestedBy(),
+                    batch.proposers(),
+                    term,
+                    pending,
+                    effects);
+            markChanged(batch.records());
+        }
+        batch.otherReplies().forEach(reply -> reply(reply.commandId(), reply, pending, effects));
     }
 
     /// Proposes the ISR changes at the head of the queue as one batch. They are all decided on the

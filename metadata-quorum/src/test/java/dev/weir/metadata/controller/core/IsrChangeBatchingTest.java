@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import static dev.weir.metadata.controller.core.ActiveController.MAX_PROPOSALS_FOR_ISR_CHANGES;
+import static dev.weir.metadata.controller.core.ActiveController.MAX_PROPOSALS_BEFORE_SHARING;
 import static dev.weir.metadata.controller.core.ControllerFixtures.createTopic;
 import static dev.weir.metadata.controller.core.ControllerFixtures.incarnation;
 
@@ -34,9 +34,9 @@ class IsrChangeBatchingTest {
     @Test
     void waitingChangesShareOneBatchAndAreAcknowledgedWhenItIsApplied() {
         var ids = shrinkAllIsrs();
-        assertThat(log.proposed).hasSize(MAX_PROPOSALS_FOR_ISR_CHANGES);
+        assertThat(log.proposed).hasSize(MAX_PROPOSALS_BEFORE_SHARING);
 
-        IntStream.range(0, MAX_PROPOSALS_FOR_ISR_CHANGES).forEach(_ -> log.commit());
+        IntStream.range(0, MAX_PROPOSALS_BEFORE_SHARING).forEach(_ -> log.commit());
 
         assertThat(log.proposed).hasSize(1);
         assertThat(log.reply(ids.getLast())).isEmpty();
