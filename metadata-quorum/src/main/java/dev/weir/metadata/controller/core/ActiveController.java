@@ -3,6 +3,7 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.codec.MetadataBatchCodec;
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.controller.core.CommandOutcome.NotController;
 import dev.weir.metadata.controller.core.CommandOutcome.Rejected;
 import dev.weir.metadata.controller.core.CommandOutcome.Unknown;
@@ -30,7 +31,11 @@ import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.PartitionCreated;
+import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.ReplicasChanged;
+import dev.weir.metadata.record.SecurityRecord;
+import dev.weir.metadata.record.TopicCreated;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -607,6 +612,14 @@ public final class ActiveController {
                 case ReplicasChanged change ->
                         changedPartitions.add(
                                 new TopicIdPartition(change.topicId(), change.partition()));
+                case PartitionCreated created ->
+                        changedPartitions.add(
+                                new TopicIdPartition(created.topicId(), created.partition()));
+                case TopicCreated created ->
+                        isMaintenanceDue |= TopicNameValidator.isInternal(created.name());
+                case SecurityRecord _, ProducerIdsAllocated _ -> {
+                    // These affect no partition.
+                }
                 default -> isMaintenanceDue = true;
             }
         }
