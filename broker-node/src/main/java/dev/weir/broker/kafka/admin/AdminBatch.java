@@ -32,8 +32,8 @@ record AdminBatch<P, R>(
     private static final Logger LOG = LoggerFactory.getLogger(AdminBatch.class);
 
     /// The lower bound for request timeouts. Some clients send no timeout to mean that they do not
-    /// want to wait for all brokers.
-    private static final int MIN_TIMEOUT_MS = 1_000;
+    /// want to wait for all brokers. The change itself must still succeed on a busy cluster.
+    private static final int MIN_TIMEOUT_MS = 5_000;
 
     /// Returns the caller's context with a deadline derived from the request's timeout.
     static RequestContext caller(KafkaCall call, int timeoutMs) {
