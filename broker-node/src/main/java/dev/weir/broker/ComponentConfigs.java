@@ -225,12 +225,14 @@ final class ComponentConfigs {
     static GroupCoordinatorSettings groups(BrokerConfig config) {
         var retention = ConfigKeys.OFFSETS_RETENTION_MS;
         return new GroupCoordinatorSettings(
-                config.get(BrokerConfigKey.GROUP_SESSION_TIMEOUT_MS),
-                GROUP_RECONNECT_MS,
-                MAX_GROUP_MEMBERS,
-                Long.parseLong(
-                        config.dynamicDefaults()
-                                .getOrDefault(retention.name(), retention.defaultText())));
+                        config.get(BrokerConfigKey.GROUP_SESSION_TIMEOUT_MS),
+                        GROUP_RECONNECT_MS,
+                        MAX_GROUP_MEMBERS,
+                        Long.parseLong(
+                                config.dynamicDefaults()
+                                        .getOrDefault(retention.name(), retention.defaultText())))
+                .withInitialRebalanceDelay(
+                        config.get(BrokerConfigKey.GROUP_INITIAL_REBALANCE_DELAY_MS));
     }
 
     static ApiLimits limits(BrokerConfig config) {

@@ -510,6 +510,14 @@ public record BrokerConfigKey<T>(
                         + " its connection is closed and the partitions of its group members are"
                         + " reassigned. It is also how long a static member may be disconnected"
                         + " without losing its partitions. Use the same value on every node.");
+    public static final BrokerConfigKey<Integer> GROUP_INITIAL_REBALANCE_DELAY_MS =
+            optional(
+                    "group.initial.rebalance.delay.ms",
+                    ConfigValueType.integer(0, Integer.MAX_VALUE),
+                    "ms",
+                    "500",
+                    "How long the first rebalance of an empty classic group waits for more members"
+                            + " after each join. Kafka's default is 3000.");
     public static final BrokerConfigKey<Integer> TRANSACTION_MAX_TIMEOUT_MS =
             optional(
                     "transaction.max.timeout.ms",

@@ -55,9 +55,6 @@ final class DerivedBrokerConfigs {
                             "group.max.session.timeout.ms",
                             ClassicGroupSettings.MAX_SESSION_TIMEOUT_MS),
                     constant(
-                            "group.initial.rebalance.delay.ms",
-                            GroupCoordinatorSettings.INITIAL_REBALANCE_DELAY_MS),
-                    constant(
                             "group.consumer.session.timeout.ms",
                             GroupCoordinatorSettings.CONSUMER_SESSION_TIMEOUT_MS),
                     constant(

@@ -58,6 +58,17 @@ public record GroupCoordinatorSettings(
                 PENDING_MEMBER_TIMEOUT_MS);
     }
 
+    public GroupCoordinatorSettings withInitialRebalanceDelay(int delayMs) {
+        return new GroupCoordinatorSettings(
+                sessionTimeoutMs,
+                reconnectTimeoutMs,
+                maxMembers,
+                offsetsRetentionMs,
+                consumerSessionTimeoutMs,
+                delayMs,
+                pendingMemberTimeoutMs);
+    }
+
     /// Returns how long offsets outlive the last member and the last commit. This is the cluster's
     /// value; the node's own applies only until the founding nodes have reported theirs (ADR 0029).
     long effectiveOffsetsRetentionMs(ClusterImage image) {
