@@ -270,7 +270,7 @@ final class TransactionMutations {
                                             + " acknowledged",
                                     "X8 X1 X2",
                                     "LegacyProtocol",
-                                    "} else if (state().outcomes().isEmpty()) { addParticipants",
+                                    "} else if (!state().hasLegacyOutcome()) { addParticipants",
                                     "} else if (true) { addParticipants")
                             .withLikelySeed(3),
                     inTransaction(

@@ -72,7 +72,9 @@ public record TransactionDetails(
         if (snapshot.openSinceMs().isPresent()) {
             return State.OPEN;
         }
-        if (!snapshot.unacknowledged().isEmpty()) {
+        // A retired participant may need only outcomes from before the last transaction.
+        if (!snapshot.unacknowledged().isEmpty()
+                && state.outcomes().getLast().sequence() == state.decisionCount()) {
             return state.outcomes().getLast().isCommitted() ? State.COMMITTING : State.ABORTING;
         }
         if (state.phase() == TransactionState.Phase.UNUSED) {

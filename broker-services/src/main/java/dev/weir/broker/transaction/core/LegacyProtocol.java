@@ -3,7 +3,6 @@ package dev.weir.broker.transaction.core;
 
 import dev.weir.broker.transaction.core.TransactionState.LastEnd;
 import dev.weir.broker.transaction.core.TransactionState.Phase;
-import dev.weir.replica.core.ParticipantRegistration;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
 
@@ -41,7 +40,7 @@ final class LegacyProtocol implements TransactionProtocol {
             // A delayed request would open a transaction without a client. Its abort would then be
             // reported to a retry of the last commit.
             context.respond(add.callId(), new TransactionResult.Retry());
-        } else if (state().outcomes().isEmpty()) {
+        } else if (!state().hasLegacyOutcome()) {
             addParticipants(add);
         } else {
             // A participant that has not seen the outcome would add new writes to the old
@@ -71,7 +70,10 @@ final class LegacyProtocol implements TransactionProtocol {
             return;
         }
         delayedRequests.onRequest(add.connection());
-        added.forEach(partition -> participants.register(partition, ParticipantRegistration.NONE));
+        if (state().phase() == Phase.UNUSED) {
+            participants.retireUnacknowledged(state());
+        }
+        add.participants().forEach(participants::add);
         if (state().phase() != Phase.LEGACY_OPEN) {
             decisions.openLegacyTransaction();
             startTimeout();
@@ -121,7 +123,7 @@ final class LegacyProtocol implements TransactionProtocol {
         if (state().phase() == Phase.LEGACY_ABORTED && !query.isOpen()) {
             return Optional.of(TransactionRejection.EPOCH_ENDED);
         }
-        return state().phase() == Phase.LEGACY_OPEN && participants.contains(query.participant())
+        return state().phase() == Phase.LEGACY_OPEN && participants.isCurrent(query.participant())
                 ? Optional.empty()
                 : Optional.of(TransactionRejection.NOT_OPEN);
     }

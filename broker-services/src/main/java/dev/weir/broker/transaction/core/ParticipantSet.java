@@ -9,6 +9,7 @@ import dev.weir.replica.core.TransactionMessage;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -20,10 +21,18 @@ import java.util.function.ToLongFunction;
 /// have acknowledged. Registrations are durable. Acknowledgements are not, so a new coordinator
 /// sends the outcomes again.
 ///
+/// A participant is *retired* if it still needed outcomes when an instance began to use the legacy
+/// protocol. It has no grant for that instance, so it takes no part in legacy transactions until
+/// the client adds it. It is removed when it has acknowledged all other outcomes.
+///
 /// Not thread-safe: used only on the coordinator thread.
 final class ParticipantSet {
     /// The estimated heap usage of one participant.
     static final int PARTICIPANT_BYTES = 160;
+
+    /// The registration number of a retired participant. It is below all numbers that a leader
+    /// uses, so a grant replaces it. An earlier version treats the participant like any other.
+    private static final long RETIRED = Long.MIN_VALUE;
 
     private static final class Participant {
         ParticipantRegistration registration = ParticipantRegistration.NONE;
@@ -31,6 +40,26 @@ final class ParticipantSet {
 
         /// Like `acknowledgedSequence`, but includes provisional acknowledgements.
         long visibleSequence;
+
+        boolean isRetired() {
+            return registration.number() == RETIRED;
+        }
+
+        /// Returns the outcomes that concern this participant and follow `sequence`.
+        List<OutcomeRun> outcomesAfter(long sequence, TransactionState state) {
+            var runs = state.outcomesAfter(sequence);
+            return isRetired() ? runs.stream().filter(run -> !run.keepsEpoch()).toList() : runs;
+        }
+
+        /// Returns whether [#outcomesAfter] has any, without copying them.
+        boolean hasOutcomeAfter(long sequence, TransactionState state) {
+            for (var run : state.outcomes().reversed()) {
+                if (!isRetired() || !run.keepsEpoch()) {
+                    return run.sequence() > sequence;
+                }
+            }
+            return false;
+        }
     }
 
     private final String transactionalId;
@@ -68,6 +97,12 @@ final class ParticipantSet {
         return participants.containsKey(partition);
     }
 
+    /// Returns whether a partition is a participant that is not retired.
+    boolean isCurrent(TopicIdPartition partition) {
+        var participant = participants.get(partition);
+        return participant != null && !participant.isRetired();
+    }
+
     List<TopicIdPartition> all() {
         return List.copyOf(participants.keySet());
     }
@@ -95,6 +130,37 @@ final class ParticipantSet {
         if (known != null && known.registration.compareTo(registration) >= 0) {
             return;
         }
+        save(partition, registration);
+    }
+
+    /// Includes a partition in the transaction of a legacy client.
+    void add(TopicIdPartition partition) {
+        var known = participants.get(partition);
+        if (known == null) {
+            save(partition, ParticipantRegistration.NONE);
+        } else if (known.isRetired()) {
+            renumber(partition, known, RETIRED + 1);
+        }
+    }
+
+    /// Retires the participants that have yet to acknowledge an outcome. Nothing may have been
+    /// granted since the last initialization, and `state` must have no legacy outcome.
+    void retireUnacknowledged(TransactionState state) {
+        participants.forEach(
+                (partition, each) -> {
+                    if (!each.isRetired()
+                            && each.hasOutcomeAfter(each.acknowledgedSequence, state)) {
+                        renumber(partition, each, RETIRED);
+                    }
+                });
+    }
+
+    /// Keeps the leader epoch, which excludes the acknowledgements of earlier leaders.
+    private void renumber(TopicIdPartition partition, Participant known, long number) {
+        save(partition, new ParticipantRegistration(known.registration.leaderEpoch(), number));
+    }
+
+    private void save(TopicIdPartition partition, ParticipantRegistration registration) {
         replay(partition, registration);
         removed.remove(partition);
         context.write(new TransactionRecord.ParticipantSaved(keyOf(partition), registration));
@@ -127,6 +193,19 @@ final class ParticipantSet {
                 .forEach(this::remove);
     }
 
+    /// Removes the retired participants that need no further outcome.
+    void removeRetired(TransactionState state) {
+        var finished = new ArrayList<TopicIdPartition>();
+        participants.forEach(
+                (partition, each) -> {
+                    if (each.isRetired()
+                            && !each.hasOutcomeAfter(each.acknowledgedSequence, state)) {
+                        finished.add(partition);
+                    }
+                });
+        finished.forEach(this::remove);
+    }
+
     void removeAll() {
         all().forEach(this::remove);
     }
@@ -146,11 +225,21 @@ final class ParticipantSet {
         removed.clear();
     }
 
-    /// Returns the last decision that all participants have acknowledged.
-    long minAcknowledgedSequence() {
+    /// Returns the outcomes that some participant has yet to acknowledge.
+    List<OutcomeRun> unacknowledged(TransactionState state) {
+        long byAll = minAcknowledgedSequence(true);
+        long byCurrent = minAcknowledgedSequence(false);
+        return state.outcomes().stream()
+                .filter(run -> run.sequence() > (run.keepsEpoch() ? byCurrent : byAll))
+                .toList();
+    }
+
+    private long minAcknowledgedSequence(boolean includesRetired) {
         long sequence = Long.MAX_VALUE;
         for (var participant : participants.values()) {
-            sequence = Math.min(sequence, participant.acknowledgedSequence);
+            if (includesRetired || !participant.isRetired()) {
+                sequence = Math.min(sequence, participant.acknowledgedSequence);
+            }
         }
         return sequence;
     }
@@ -161,7 +250,7 @@ final class ParticipantSet {
         var participant = participants.get(partition);
         return participant == null
                 ? List.of()
-                : state.outcomesAfter(participant.acknowledgedSequence);
+                : participant.outcomesAfter(participant.acknowledgedSequence, state);
     }
 
     /// Returns whether a participant that has a leader has yet to acknowledge an outcome.
@@ -177,20 +266,24 @@ final class ParticipantSet {
 
     private boolean isAnyLeaderBehind(
             TransactionState state, ToLongFunction<Participant> sequence) {
-        return !state.outcomes().isEmpty()
-                && participants.entrySet().stream()
-                        .anyMatch(
-                                each ->
-                                        sequence.applyAsLong(each.getValue())
-                                                        < state.decisionCount()
-                                                && hasLeader(each.getKey(), each.getValue()));
+        if (state.outcomes().isEmpty()) {
+            return false;
+        }
+        for (var entry : participants.entrySet()) {
+            var participant = entry.getValue();
+            if (participant.hasOutcomeAfter(sequence.applyAsLong(participant), state)
+                    && hasLeader(entry.getKey(), participant)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /// Sends each participant that has a leader the outcomes that it has not acknowledged.
     void sendOutcomes(TransactionState state) {
         participants.forEach(
                 (partition, participant) -> {
-                    var runs = state.outcomesAfter(participant.acknowledgedSequence);
+                    var runs = participant.outcomesAfter(participant.acknowledgedSequence, state);
                     if (!runs.isEmpty() && hasLeader(partition, participant)) {
                         long producerId = state.identity().producerId();
                         context.emit(

@@ -134,7 +134,7 @@ final class TransactionDecisions {
         openSinceMs = OptionalLong.empty();
         timeoutAtMs = NEVER;
         reportedTimeoutAtMs = NEVER;
-        save(decided.withOutcomes(decided.outcomesAfter(participants.minAcknowledgedSequence())));
+        save(decided.withOutcomes(participants.unacknowledged(decided)));
         sendOutcomes();
     }
 
@@ -187,7 +187,8 @@ final class TransactionDecisions {
 
     /// Drops the outcomes that all participants have acknowledged.
     void onParticipantsChanged() {
-        var remaining = state.outcomesAfter(participants.minAcknowledgedSequence());
+        participants.removeRetired(state);
+        var remaining = participants.unacknowledged(state);
         if (remaining.size() < state.outcomes().size() || participants.hasUnwrittenTombstones()) {
             state = state.withOutcomes(remaining);
             idleWriteAtMs =

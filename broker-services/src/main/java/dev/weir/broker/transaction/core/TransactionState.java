@@ -124,6 +124,11 @@ public record TransactionState(
                 && run.covers(identity.producerId(), identity.epoch() - 1);
     }
 
+    /// Returns whether a participant has yet to acknowledge an outcome that did not end its epoch.
+    boolean hasLegacyOutcome() {
+        return outcomes.stream().anyMatch(OutcomeRun::keepsEpoch);
+    }
+
     /// Returns the outcomes with a decision after `sequence`.
     List<OutcomeRun> outcomesAfter(long sequence) {
         int from = 0;

@@ -334,7 +334,7 @@ final class TransactionalIdCoordinator {
                             : new TransactionResult.Retry());
         }
         while (!waitingAdds.isEmpty()) {
-            if (state().outcomes().isEmpty()) {
+            if (!state().hasLegacyOutcome()) {
                 onAdd(waitingAdds.removeFirst().request());
             } else if (waitingAdds.getFirst().deadlineMs() <= nowMs()) {
                 context.respond(

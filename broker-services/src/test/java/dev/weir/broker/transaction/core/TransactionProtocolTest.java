@@ -579,4 +579,60 @@ class TransactionProtocolTest {
         assertThat(first.entries).containsExactly("a", "commit");
         assertThat(cluster.snapshot().state().outcomes()).isEmpty();
     }
+
+    @Test
+    void legacyTransactionsDoNotWaitForAFormerParticipant() {
+        var identity = restartWhileFirstLacksACommit();
+
+        for (boolean isCommit : List.of(true, false, true)) {
+            assertThat(cluster.add(identity, 1, second)).isEqualTo(new TransactionResult.Done());
+            second.produce(identity, "b");
+            cluster.failOver();
+            cluster.add(identity, 1, second);
+            cluster.endLegacy(identity, 1, isCommit);
+        }
+
+        assertThat(second.entries).containsExactly("b", "commit", "b", "abort", "b", "commit");
+        assertThat(cluster.snapshot().state().outcomes()).hasSize(2);
+        first.isReachable = true;
+        cluster.advance(400);
+        assertThat(first.entries).containsExactly("a", "commit");
+        assertThat(cluster.snapshot().state().outcomes()).isEmpty();
+        assertThat(cluster.snapshot().participants()).isEmpty();
+    }
+
+    @Test
+    void formerParticipantAcceptsLegacyWritesOnlyAfterItIsAdded() {
+        var identity = restartWhileFirstLacksACommit();
+        cluster.add(identity, 1, second);
+        first.mayHaveLostRecords = true;
+        first.isReachable = true;
+        first.produce(identity, "early");
+        cluster.advance(400);
+        assertThat(first.rejections).containsEntry("early", TransactionRejection.NOT_OPEN);
+
+        cluster.add(identity, 1, first);
+        first.produce(identity, "b");
+        cluster.endLegacy(identity, 1, false);
+
+        assertThat(first.entries).containsExactly("a", "commit", "b", "abort");
+        assertThat(cluster.snapshot().state().outcomes().getLast().keepsEpoch()).isTrue();
+    }
+
+    /// Initializes with a provisional acknowledgement, and then elects an unreachable leader whose
+    /// log has the committed transaction open.
+    private ProducerIdentity restartWhileFirstLacksACommit() {
+        var before = cluster.init();
+        first.produce(before, "a");
+        first.open.clear();
+        first.mayHaveLostRecords = true;
+        first.elect();
+        cluster.end(before, true);
+        var identity = cluster.init();
+        first.mayHaveLostRecords = false;
+        first.isReachable = false;
+        first.open.put(before.producerId(), before);
+        first.elect();
+        return identity;
+    }
 }
