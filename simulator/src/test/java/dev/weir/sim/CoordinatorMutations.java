@@ -42,7 +42,7 @@ final class CoordinatorMutations {
                             "M",
                             "CoordinatorLog",
                             "readFrom(data.slice().nextOffset(), end);",
-                            "owner.onReplayed();"),
+                            "owner.onReplayed(lastReplayedEpoch);"),
                     inCoordinator(
                             "a shard continues after a failed append",
                             "K M O",

@@ -20,6 +20,11 @@ record ExceptionCheckingShard<
     }
 
     @Override
+    public void onReplayed(int lastEpoch) {
+        run(() -> shard.onReplayed(lastEpoch));
+    }
+
+    @Override
     public void onLoaded(ClusterImage image, CoordinatorTimestamp time) {
         run(() -> shard.onLoaded(image, time));
     }

@@ -50,7 +50,8 @@ final class CoordinatorLog<R> {
 
         void onRecord(CoordinatorRecordCodec.Stored<R> record);
 
-        void onReplayed();
+        /// @param lastEpoch the leader epoch of the last batch; 0 if there is none
+        void onReplayed(int lastEpoch);
 
         /// Called when all records of an append are committed, with the topic's durability.
         void onCommitted();
@@ -68,6 +69,7 @@ final class CoordinatorLog<R> {
     private final CoordinatorEnvironment environment;
     private final Owner<R> owner;
     private int maxBatchBytes = MAX_BATCH_BYTES;
+    private int lastReplayedEpoch;
     private boolean isAppending;
     private boolean isAppendOptional;
 
@@ -122,7 +124,7 @@ final class CoordinatorLog<R> {
 
     private void readFrom(long from, long end) {
         if (from >= end) {
-            owner.onReplayed();
+            owner.onReplayed(lastReplayedEpoch);
             return;
         }
         partition.fetch(
@@ -150,7 +152,8 @@ final class CoordinatorLog<R> {
             }
             // The log has no batch in the remaining offsets, so another read would find none
             // either.
-            case FetchOutcome.Data data when data.highWatermark() >= end -> owner.onReplayed();
+            case FetchOutcome.Data data when data.highWatermark() >= end ->
+                    owner.onReplayed(lastReplayedEpoch);
             case FetchOutcome.Overloaded _ -> runAfter(RETRY_MS, () -> readFrom(from, end));
             default -> owner.onFailure(outcome.toString());
         }
@@ -158,6 +161,7 @@ final class CoordinatorLog<R> {
 
     private void decode(LogSlice slice, long from) {
         for (var batch : RecordBatches.in(slice.buffer())) {
+            lastReplayedEpoch = batch.leaderEpoch();
             if (batch.isControl()) {
                 continue;
             }

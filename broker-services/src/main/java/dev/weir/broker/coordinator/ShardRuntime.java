@@ -106,7 +106,8 @@ final class ShardRuntime<
     }
 
     @Override
-    public void onReplayed() {
+    public void onReplayed(int lastEpoch) {
+        shard.onReplayed(lastEpoch);
         state = State.AWAITING_METADATA;
         applyLatestImage();
     }

@@ -56,6 +56,11 @@ public interface CoordinatorShard<E, F extends CoordinatorShard.Effect, R> {
     /// Applies a record that was read from the log. Records are replayed in log order.
     void replay(R record);
 
+    /// Called after the last [#replay].
+    ///
+    /// @param lastEpoch the leader epoch of the last committed batch; 0 if the log is empty
+    default void onReplayed(int lastEpoch) {}
+
     /// Starts coordinating after the whole log has been replayed.
     ///
     /// @param image at least as new as the image on which any replayed record is based

@@ -33,6 +33,7 @@ public final class GroupCoordinatorShard
     private final GroupDiskBudget disk = new GroupDiskBudget();
     private final TopicIdPartition partition;
     private final int leaderEpoch;
+    private final LogConfirmation confirmation;
     private final SortedMap<String, Group> groups = new TreeMap<>();
     private ClusterImage image = ClusterImage.EMPTY;
     private ConfigsImage configs = ConfigsImage.EMPTY;
@@ -87,6 +88,7 @@ public final class GroupCoordinatorShard
             int leaderEpoch) {
         this.partition = partition;
         this.leaderEpoch = leaderEpoch;
+        this.confirmation = new LogConfirmation(partition, leaderEpoch);
         this.memory = memory;
         this.settings = settings;
     }
@@ -99,6 +101,11 @@ public final class GroupCoordinatorShard
             // The log may hold any number of deleted groups until it is compacted.
             groups.remove(record.group());
         }
+    }
+
+    @Override
+    public void onReplayed(int lastEpoch) {
+        confirmation.onReplayed(lastEpoch);
     }
 
     /// Releases the memory of all groups. The shard must not be used afterwards.
@@ -197,9 +204,7 @@ public final class GroupCoordinatorShard
         image = current;
         configs = current.configs();
         offsetsRetentionMs = settings.effectiveOffsetsRetentionMs(current);
-        if (transactions != null) {
-            transactions.onMetadataChanged();
-        }
+        confirmation.onMetadataChanged(current);
         if (topicsChanged) {
             groups.values().forEach(Group::onTopicsChanged);
             dirtyGroups.addAll(groups.keySet());
@@ -298,6 +303,11 @@ public final class GroupCoordinatorShard
         @Override
         public ClusterImage image() {
             return image;
+        }
+
+        @Override
+        public boolean mayHaveLostRecords() {
+            return confirmation.mayHaveLostRecords(image);
         }
 
         @Override

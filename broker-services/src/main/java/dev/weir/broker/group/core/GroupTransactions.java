@@ -64,6 +64,9 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         /// Returns the shard's latest metadata image.
         ClusterImage image();
 
+        /// Returns whether the shard's log may lack committed records; see [LogConfirmation].
+        boolean mayHaveLostRecords();
+
         /// Returns the result that is being accumulated.
         CoordinatorResult result();
     }
@@ -76,7 +79,6 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
             boolean mayWait) {}
 
     private final TopicIdPartition partition;
-    private final int leaderEpoch;
     private final Groups groups;
     private final TransactionParticipant<Write> participant;
     private final DelayedRequests delayed = new DelayedRequests();
@@ -102,7 +104,6 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
     GroupTransactions(
             TopicIdPartition partition, int leaderEpoch, Groups groups, CoordinatorTimestamp time) {
         this.partition = partition;
-        this.leaderEpoch = leaderEpoch;
         this.groups = groups;
         this.time = time;
         this.participant = new TransactionParticipant<>(partition, leaderEpoch, this);
@@ -169,12 +170,6 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
         if (isBelowMinIsr(image)) {
             participant.postpone(outcomes, now.nowMs()).ifPresent(this::sendProvisionally);
         }
-    }
-
-    /// Forgets the provisional acknowledgements once the log is confirmed. It then has everything
-    /// that was committed before them, even if the ISR shrinks again.
-    void onMetadataChanged() {
-        hasAcknowledgedProvisionally = hasAcknowledgedProvisionally && mayHaveLostRecords();
     }
 
     private static boolean isPlainFetch(Input input) {
@@ -375,19 +370,8 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
                                 image.configs(), partition.topicId(), state.replicationFactor());
     }
 
-    /// Returns whether a member of the ELR may still take over with a longer log (ADR 0046), or may
-    /// just have done so: a shard sees the change of leader shortly before it is closed.
     private boolean mayHaveLostRecords() {
-        return !hasCommittedAnEnd
-                && groups.image()
-                        .topics()
-                        .partition(partition)
-                        .filter(
-                                state ->
-                                        state.leaderEpoch() > leaderEpoch
-                                                || (state.isr().size() <= 1
-                                                        && !state.elr().isEmpty()))
-                        .isPresent();
+        return !hasCommittedAnEnd && groups.mayHaveLostRecords();
     }
 
     /// Removes and returns the acknowledgements that need not wait for the log.

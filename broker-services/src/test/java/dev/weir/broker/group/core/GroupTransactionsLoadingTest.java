@@ -16,15 +16,18 @@ import dev.weir.metadata.record.TopicCreated;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Tests a group shard that has acknowledged an outcome provisionally while it was loading.
+/// Tests a group shard that receives an outcome while its node is alone in the ISR.
 class GroupTransactionsLoadingTest {
 
     private static final TopicIdPartition T0 = partition("t", 0);
+    private static final int LEADER_EPOCH = 2;
 
     private final GroupFixture groups = new GroupFixture();
     private final TransactionFixture producer = new TransactionFixture(groups, 1);
@@ -77,9 +80,37 @@ class GroupTransactionsLoadingTest {
         assertThat(producer.isAbortRequested()).isTrue();
     }
 
+    @Test
+    void outcomeDoesNotStopOffsetFetchesIfAFollowerWasInSyncBefore() {
+        groups.shard = GroupFixture.newShard(new GroupMemoryBudget(Long.MAX_VALUE), LEADER_EPOCH);
+        groups.image = imageWith(List.of(1, 2, 3), List.of());
+        finishLoading();
+        publish(imageWith(List.of(1), List.of(2)));
+
+        other.commit();
+
+        assertThat(isFetchRefused()).isFalse();
+    }
+
+    /// Feature level 6 does not record reopened epochs.
+    @ParameterizedTest
+    @CsvSource({"7, 1, false", "7, 0, true", "6, 1, true"})
+    void newLeaderServesOffsetsOnlyIfARecordWasCommittedSinceTheReopenedEpoch(
+            int featureLevel, int lastEpoch, boolean isRefused) {
+        groups.setFeatureLevel(featureLevel);
+        withoutShard = groups.image;
+        acknowledgeWhileLoading();
+        groups.shard.onReplayed(lastEpoch);
+        finishLoading();
+
+        other.commit();
+
+        assertThat(isFetchRefused()).isEqualTo(isRefused);
+    }
+
     /// Replaces the shard with one whose node is alone in the ISR, and sends it an outcome.
     private void acknowledgeWhileLoading() {
-        groups.shard = GroupFixture.newShard(new GroupMemoryBudget(Long.MAX_VALUE), 1);
+        groups.shard = GroupFixture.newShard(new GroupMemoryBudget(Long.MAX_VALUE), LEADER_EPOCH);
         groups.image = imageWith(List.of(1), List.of(2));
         var outcome = GroupCoordinatorShard.Input.of(other.decide(true));
         groups.shard.onEventWhileLoading(outcome, groups.image, groups.time());
@@ -94,7 +125,14 @@ class GroupTransactionsLoadingTest {
 
     private ClusterImage imageWith(List<Integer> isr, List<Integer> elr) {
         var directories = List.of(new UUID(0, 1), new UUID(0, 2), new UUID(0, 3));
-        var state = PartitionState.builder(List.of(1, 2, 3), directories).isr(isr).elr(elr).build();
+        var state =
+                PartitionState.builder(List.of(1, 2, 3), directories)
+                        .isr(isr)
+                        .elr(elr)
+                        .leaderEpoch(LEADER_EPOCH)
+                        .partitionEpoch(LEADER_EPOCH)
+                        .reopenedEpoch(1)
+                        .build();
         var id = GroupFixture.SHARD.topicId();
         var topic = new TopicCreated(id, "__consumer_offsets");
         return withoutShard.with(List.of(topic, new PartitionCreated(id, 0, state)));

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.core;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.PartitionState;
+
+/// Tracks whether a shard's log is known to have all committed records. A leader that has read its
+/// log from disk may lack some that a member of the ELR still has (ADR 0046). A confirmed log stays
+/// confirmed when the ISR shrinks, because a restart of its node also ends the shard.
+///
+/// Not thread-safe: driven by its [GroupCoordinatorShard].
+final class LogConfirmation {
+
+    private final TopicIdPartition partition;
+    private final int leaderEpoch;
+    private int lastReplayedEpoch = -1;
+    private boolean isConfirmed;
+
+    LogConfirmation(TopicIdPartition partition, int leaderEpoch) {
+        this.partition = partition;
+        this.leaderEpoch = leaderEpoch;
+    }
+
+    void onReplayed(int lastEpoch) {
+        lastReplayedEpoch = lastEpoch;
+    }
+
+    void onMetadataChanged(ClusterImage image) {
+        var state = image.topics().partition(partition).orElse(null);
+        if (state != null && state.leaderEpoch() == leaderEpoch) {
+            boolean hasCommittedSinceReopening =
+                    image.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL
+                            && lastReplayedEpoch >= state.reopenedEpoch();
+            isConfirmed = isConfirmed || hasCommittedSinceReopening || !isAloneWithElr(state);
+        }
+    }
+
+    /// Returns whether a member of the ELR may still take over with more committed records, or may
+    /// just have done so: a shard sees the change of leader shortly before it is closed.
+    boolean mayHaveLostRecords(ClusterImage image) {
+        var state = image.topics().partition(partition).orElse(null);
+        return state != null
+                && (state.leaderEpoch() > leaderEpoch || (!isConfirmed && isAloneWithElr(state)));
+    }
+
+    private static boolean isAloneWithElr(PartitionState state) {
+        return state.isr().size() <= 1 && !state.elr().isEmpty();
+    }
+}
