@@ -171,6 +171,14 @@ final class ConsumerGroup {
                         .anyMatch(member -> member.instanceId().equals(instanceId));
     }
 
+    /// Returns whether a new member fits the limit, which covers the members of both protocols. A
+    /// static member that replaces another always fits.
+    boolean hasRoomFor(String instanceId) {
+        return contents.members().size() + classic.size() < settings.maxMembers()
+                || classic.hasInstance(instanceId)
+                || hasInstance(instanceId);
+    }
+
     /// Returns whether a static member with an open stream has this instance id.
     boolean hasConnectedInstance(String instanceId) {
         return !instanceId.isEmpty()
@@ -292,7 +300,7 @@ final class ConsumerGroup {
         if (predecessor.isPresent() && sessions.of(predecessor.get().memberId()).isLive()) {
             return Optional.of(GroupError.INSTANCE_ID_IN_USE);
         }
-        if (predecessor.isEmpty() && contents.members().size() >= settings.maxMembers()) {
+        if (!hasRoomFor(newMember.instanceId())) {
             return Optional.of(GroupError.GROUP_FULL);
         }
         var ownership = new TreeMap<TopicIdPartition, OwnershipEpochs>();

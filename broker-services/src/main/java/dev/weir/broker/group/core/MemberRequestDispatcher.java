@@ -111,6 +111,10 @@ record MemberRequestDispatcher(
         return switch (request) {
             case ClassicRequest.Join join when !supportsMixedGroups() || !join.isFromConsumer() ->
                     Optional.of(ClassicGroupError.WRONG_GROUP_TYPE);
+            case ClassicRequest.Join join
+                    when join.member().memberId().isEmpty()
+                            && !consumers.hasRoomFor(join.member().instanceId()) ->
+                    Optional.of(ClassicGroupError.GROUP_FULL);
             case ClassicRequest.Join join ->
                     validate(join.member().memberId(), join.member().instanceId());
             case ClassicRequest.Sync sync ->

@@ -351,6 +351,29 @@ class MixedGroupTest {
         assertThat(memory.usedBytes()).isLessThan(100_000);
     }
 
+    @ParameterizedTest
+    @CsvSource({"EAGER, CONSUMER", "CONSUMER, EAGER"})
+    void memberLimitCoversBothProtocolsButAllowsAReplacement(Protocol before, Protocol after) {
+        int limit = GroupFixture.SETTINGS.maxMembers();
+        var replaced = add(before, "t");
+        replaced.instanceId = "instance";
+        while (members.size() < limit) {
+            add(members.size() % 2 == 0 ? before : after, "t");
+        }
+        run(10, 200);
+
+        var further = add(after, "t");
+        run(3, 100);
+        assertThat(further.fatalError).isIn(GroupError.GROUP_FULL, ClassicGroupError.GROUP_FULL);
+
+        stop(replaced);
+        var successor = add(after, "t");
+        successor.instanceId = "instance";
+        run(3, 100);
+        assertThat(successor.fatalError).isNull();
+        assertThat(groups.snapshot().members()).hasSize(limit);
+    }
+
     static IntStream seeds() {
         return IntStream.range(0, Integer.getInteger("mixed.seeds", 50));
     }

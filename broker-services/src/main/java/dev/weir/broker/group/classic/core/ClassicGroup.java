@@ -87,6 +87,11 @@ public final class ClassicGroup {
         return sessions.isEmpty() && pendingIds.isEmpty();
     }
 
+    /// Returns the number of members and pending member ids.
+    public int size() {
+        return sessions.size() + pendingIds.size();
+    }
+
     /// Returns whether the group has members. Clients that only received a member id do not count.
     public boolean hasMembers() {
         return !sessions.isEmpty();
@@ -312,7 +317,7 @@ public final class ClassicGroup {
             return Optional.of(ClassicGroupError.TOO_LARGE);
         }
         boolean isFull =
-                sessions.size() + pendingIds.size() >= settings.maxMembers()
+                size() >= settings.maxMembers()
                         || sessions.sizeBytes() + member.sizeBytes() > MAX_GROUP_BYTES;
         if (existing == null && isFull) {
             return Optional.of(ClassicGroupError.GROUP_FULL);
