@@ -89,6 +89,10 @@ final class ParticipantSet {
         return participants.isEmpty();
     }
 
+    int count() {
+        return participants.size();
+    }
+
     long sizeBytes() {
         return (long) PARTICIPANT_BYTES * (participants.size() + removed.size());
     }
@@ -280,18 +284,22 @@ final class ParticipantSet {
     }
 
     /// Sends each participant that has a leader the outcomes that it has not acknowledged.
-    void sendOutcomes(TransactionState state) {
-        participants.forEach(
-                (partition, participant) -> {
-                    var runs = participant.outcomesAfter(participant.acknowledgedSequence, state);
-                    if (!runs.isEmpty() && hasLeader(partition, participant)) {
-                        long producerId = state.identity().producerId();
-                        context.emit(
-                                new TransactionEffect.Send(
-                                        new TransactionMessage.Outcomes(
-                                                partition, producerId, runs)));
-                    }
-                });
+    ///
+    /// @return the number of messages
+    int sendOutcomes(TransactionState state) {
+        int sent = 0;
+        for (var entry : participants.entrySet()) {
+            var participant = entry.getValue();
+            var runs = participant.outcomesAfter(participant.acknowledgedSequence, state);
+            if (!runs.isEmpty() && hasLeader(entry.getKey(), participant)) {
+                long producerId = state.identity().producerId();
+                context.emit(
+                        new TransactionEffect.Send(
+                                new TransactionMessage.Outcomes(entry.getKey(), producerId, runs)));
+                sent++;
+            }
+        }
+        return sent;
     }
 
     /// A registration can reveal a leader that this node's metadata does not show yet.

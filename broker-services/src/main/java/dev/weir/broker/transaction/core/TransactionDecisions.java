@@ -27,6 +27,17 @@ final class TransactionDecisions {
     /// acknowledgements again, even from a participant that can no longer commit.
     private static final long LEGACY_IDLE_WRITE_MS = 100;
 
+    /// The participants per millisecond to which outcomes may be sent again. Thousands of
+    /// acknowledgements take longer than [#RESEND_MS], and repeats would only delay them.
+    private static final int RESENDS_PER_MS = 4;
+
+    /// The most participants that are scanned after every message. Each of them sends messages, so
+    /// with more, the work would grow with the square of their number.
+    private static final int MAX_PARTICIPANTS_PER_SCAN = 64;
+
+    /// The delay of a scan that several messages share.
+    private static final long SCAN_DELAY_MS = 50;
+
     private static final long NEVER = Long.MAX_VALUE;
 
     private final ShardContext context;
@@ -40,6 +51,11 @@ final class TransactionDecisions {
     private long resendAtMs = NEVER;
     private long timeoutAtMs = NEVER;
     private long idleWriteAtMs = NEVER;
+    private long scanAtMs = NEVER;
+
+    /// The outcome messages last sent, less the acknowledgements since. It only decides when the
+    /// participants are scanned, so duplicates are harmless.
+    private long expectedAcknowledgements;
 
     /// The earliest timeout that follows from the participants' reports of the open transaction.
     private long reportedTimeoutAtMs = NEVER;
@@ -85,10 +101,13 @@ final class TransactionDecisions {
 
     /// Returns the monotonic time of the next timeout or [#tick], or [Long#MAX_VALUE].
     long deadlineMs() {
-        return Math.min(resendAtMs, Math.min(timeoutAtMs, idleWriteAtMs));
+        return Math.min(Math.min(resendAtMs, scanAtMs), Math.min(timeoutAtMs, idleWriteAtMs));
     }
 
     void tick() {
+        if (scanAtMs <= nowMs()) {
+            onParticipantsChanged();
+        }
         if (resendAtMs <= nowMs()) {
             sendOutcomes();
         }
@@ -185,8 +204,36 @@ final class TransactionDecisions {
         return !isUndecided && neverAborted.equals(Optional.of(identity));
     }
 
+    /// Calls [#onParticipantsChanged] for an acknowledgement. With many participants, a [#tick]
+    /// does so instead, unless this is the last acknowledgement that is expected.
+    ///
+    /// @return whether the participants were scanned now
+    boolean onAcknowledgement() {
+        if (--expectedAcknowledgements != 0 && tryDeferScan()) {
+            return false;
+        }
+        onParticipantsChanged();
+        return true;
+    }
+
+    /// Schedules the outcomes for a participant that has just registered.
+    void onGranted() {
+        if (!tryDeferScan()) {
+            scheduleResend();
+        }
+    }
+
+    private boolean tryDeferScan() {
+        if (participants.count() <= MAX_PARTICIPANTS_PER_SCAN) {
+            return false;
+        }
+        scanAtMs = Math.min(scanAtMs, nowMs() + SCAN_DELAY_MS);
+        return true;
+    }
+
     /// Drops the outcomes that all participants have acknowledged.
     void onParticipantsChanged() {
+        scanAtMs = NEVER;
         participants.removeRetired(state);
         var remaining = participants.unacknowledged(state);
         if (remaining.size() < state.outcomes().size() || participants.hasUnwrittenTombstones()) {
@@ -197,15 +244,14 @@ final class TransactionDecisions {
         scheduleResend();
     }
 
-    void scheduleResend() {
+    private void scheduleResend() {
+        long delayMs = Math.max(RESEND_MS, participants.count() / RESENDS_PER_MS);
         resendAtMs =
-                participants.awaitsLeaders(state)
-                        ? Math.min(resendAtMs, nowMs() + RESEND_MS)
-                        : NEVER;
+                participants.awaitsLeaders(state) ? Math.min(resendAtMs, nowMs() + delayMs) : NEVER;
     }
 
     private void sendOutcomes() {
-        participants.sendOutcomes(state);
+        expectedAcknowledgements = participants.sendOutcomes(state);
         resendAtMs = NEVER;
         scheduleResend();
     }

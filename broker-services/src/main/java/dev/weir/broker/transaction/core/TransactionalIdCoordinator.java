@@ -296,7 +296,7 @@ final class TransactionalIdCoordinator {
                 new TransactionMessage.Grant(state().transactionalId(), timeoutMs, legacySequence);
         context.emit(
                 new TransactionEffect.Send(new TransactionMessage.QueryResponse(query, grant)));
-        decisions.scheduleResend();
+        decisions.onGranted();
     }
 
     void onAcknowledgement(TransactionMessage.Acknowledgement message) {
@@ -305,8 +305,9 @@ final class TransactionalIdCoordinator {
                     message.sequence() == state().decisionCount()
                             && state().phase() != Phase.LEGACY_OPEN;
             participants.onAcknowledgement(message, mayRelease);
-            decisions.onParticipantsChanged();
-            resumeWaiting();
+            if (decisions.onAcknowledgement()) {
+                resumeWaiting();
+            }
         }
     }
 

@@ -4,6 +4,7 @@ package dev.weir.broker.transaction.core;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
@@ -39,6 +40,7 @@ final class TransactionProtocolFixture {
     final List<TransactionMessage> delivered = new ArrayList<>();
     final Leader first = new Leader(0);
     final Leader second = new Leader(1);
+    private final List<Leader> leaders = new ArrayList<>(List.of(first, second));
 
     /// Whether the legacy client is known to repeat a refused request.
     boolean canRetry = true;
@@ -140,6 +142,20 @@ final class TransactionProtocolFixture {
         drain();
     }
 
+    /// Adds partitions to the topic, and returns the leaders of all.
+    List<Leader> expandTopicTo(int count) {
+        var state = image.topics().partition(first.partition).orElseThrow();
+        var records = new ArrayList<MetadataRecord>();
+        for (int i = leaders.size(); i < count; i++) {
+            leaders.add(new Leader(i));
+            records.add(new PartitionCreated(TOPIC_ID, i, state));
+        }
+        image = image.with(records);
+        shard.onMetadataChanged(image, time());
+        drain();
+        return List.copyOf(leaders);
+    }
+
     void deleteTopic() {
         image = image.with(List.of(new TopicDeleted(TOPIC_ID)));
         shard.onMetadataChanged(image, time());
@@ -223,8 +239,7 @@ final class TransactionProtocolFixture {
             nowMs += 100;
             shard.tick(time());
             drain();
-            first.participant.tick(nowMs);
-            second.participant.tick(nowMs);
+            leaders.forEach(leader -> leader.participant.tick(nowMs));
             deliverAll();
         }
     }
@@ -236,7 +251,7 @@ final class TransactionProtocolFixture {
     }
 
     void deliver(TransactionMessage message) {
-        var leader = message.participant().equals(first.partition) ? first : second;
+        var leader = leaders.get(message.participant().partition());
         if (!leader.isReachable) {
             return;
         }
