@@ -54,7 +54,7 @@ final class ClassicMemberReconciler {
     private final AssignmentReconciler reconciliation;
 
     /// The topics of each classic member, as of [#revision]; empty unless the group is mixed.
-    private Map<String, SortedSet<String>> subscriptions = Map.of();
+    private Map<String, Set<String>> subscriptions = Map.of();
 
     private long revision = -1;
 
@@ -87,12 +87,12 @@ final class ClassicMemberReconciler {
         if (isMixed() ? revision == classic.revision() : subscriptions.isEmpty()) {
             return;
         }
-        var next = new HashMap<String, SortedSet<String>>();
+        var next = new HashMap<String, Set<String>>();
         if (isMixed()) {
             next.putAll(subscriptions);
             next.keySet().removeIf(memberId -> !classic.hasMember(memberId));
             for (var consumer : classic.consumersChangedAfter(revision)) {
-                next.put(consumer.member().memberId(), consumer.topics());
+                next.put(consumer.member().memberId(), consumer.parseTopics());
             }
         }
         if (!next.equals(subscriptions)) {

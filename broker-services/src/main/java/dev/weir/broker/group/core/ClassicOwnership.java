@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /// Tracks the partitions that the classic members of a mixed group may be reading, so that no other
 /// member is assigned them.
@@ -111,12 +112,13 @@ final class ClassicOwnership {
                 }
             }
             var member = consumer.member();
+            var topics = new TreeSet<>(consumer.parseTopics());
             members.add(
                     new MemberState(
                             member.memberId(),
                             member.instanceId(),
                             new MemberClientInfo(member.clientId(), member.host(), true),
-                            new GroupSubscription(consumer.topics(), "", assignor, ""),
+                            new GroupSubscription(topics, "", assignor, ""),
                             member.rebalanceTimeoutMs(),
                             member.generation(),
                             ownership));

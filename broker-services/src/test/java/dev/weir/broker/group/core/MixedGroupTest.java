@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /// Tests groups that have both classic members and members with server-side assignment. Every step
@@ -372,6 +373,19 @@ class MixedGroupTest {
         run(3, 100);
         assertThat(successor.fatalError).isNull();
         assertThat(groups.snapshot().members()).hasSize(limit);
+    }
+
+    @Test
+    void generationChecksAnUnchangedSubscriptionAtMostThreeTimes() {
+        var checks = new AtomicInteger();
+        add(EAGER, "t").mayDescribe = _ -> checks.incrementAndGet() > 0;
+        start(CONSUMER, "t");
+        checks.set(0);
+
+        start(EAGER, "u");
+
+        // For its join, the target assignment and its own assignment.
+        assertThat(checks.get()).isBetween(1, 3);
     }
 
     static IntStream seeds() {

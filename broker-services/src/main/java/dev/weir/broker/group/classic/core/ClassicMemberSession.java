@@ -3,10 +3,8 @@ package dev.weir.broker.group.classic.core;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /// Tracks the pending JoinGroup and SyncGroup requests and the session deadline of one classic
@@ -94,13 +92,11 @@ final class ClassicMemberSession {
         var assigned =
                 ConsumerProtocolParser.partitions(member.assignment()).orElseGet(TreeMap::new);
         assigned.values().removeIf(Set::isEmpty);
-        var topics = new TreeSet<>(member.topics().orElse(List.of()));
         Predicate<String> isAllowed =
                 mayDescribe == null ? assigned.keySet()::contains : mayDescribe;
-        topics.removeIf(isAllowed.negate());
         return new ClassicConsumer(
                 member,
-                topics,
+                isAllowed,
                 assigned,
                 isAbsent
                         ? new TreeMap<>()
