@@ -126,6 +126,16 @@ public final class ProducerOwner {
         return producerId >= IDEMPOTENT_FLAG && producerId < FIRST_TRANSACTIONAL_ID;
     }
 
+    /// Returns an owner that stands for this one's tag, and so equals [#accountOf] for its ids.
+    public ResourceOwner account() {
+        return placeholder(tag);
+    }
+
+    /// Returns an owner that stands for the tag in a producer id.
+    public static ResourceOwner accountOf(long producerId) {
+        return placeholder(tagOf(producerId));
+    }
+
     ResourceOwner owner() {
         return owner;
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.log.producer.ProducerOwner;
+
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
@@ -190,6 +192,11 @@ final class PartitionTransactions implements TransactionParticipant.Host<Replica
         participant
                 .takeWaiting()
                 .forEach(produce -> produceProcessor.respond(produce.ticket(), outcome));
+    }
+
+    @Override
+    public ProducerOwner writerOf(ReplicaEvent.Produce produce) {
+        return produce.ticket().writer();
     }
 
     @Override

@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.producer.ProducerOwner;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 
@@ -23,7 +28,8 @@ import java.util.SequencedMap;
 ///
 /// @param <W> the type of writes, such as batches or offset commits
 public final class TransactionParticipant<W> {
-    /// The maximum number of producers that have an open transaction or waiting writes.
+    /// The maximum number of producers that have an open transaction or waiting writes. Each owner
+    /// gets a [FairShare] of it, because unrelated users share the partitions of groups.
     public static final int MAX_ACTIVE_PRODUCERS = 5_000;
 
     /// The maximum number of other producers whose grants are kept for their next transaction.
@@ -35,6 +41,11 @@ public final class TransactionParticipant<W> {
 
     /// The storage and network of a participant. Methods must not call back into the participant.
     public interface Host<W> {
+        /// Returns the sender of a write.
+        default ProducerOwner writerOf(W write) {
+            return ProducerOwner.UNKNOWN;
+        }
+
         /// Stores or rejects an admitted write.
         ///
         /// @return whether the write added something to the producer's transaction
@@ -63,6 +74,11 @@ public final class TransactionParticipant<W> {
     private final Host<W> host;
     private final SequencedMap<Long, ProducerParticipation<W>> active = new LinkedHashMap<>();
 
+    private final FairShare activeShare = new FairShare(MAX_ACTIVE_PRODUCERS);
+
+    /// The owner to which each active producer is charged, by producer id.
+    private final Map<Long, ResourceOwner> accounts = new HashMap<>();
+
     /// Least recently used first.
     private final SequencedMap<Long, ProducerParticipation<W>> idle = new LinkedHashMap<>();
 
@@ -81,10 +97,11 @@ public final class TransactionParticipant<W> {
     public void recover(Collection<ProducerIdentity> open, long timeMs) {
         nowMs = timeMs;
         takeWaiting().forEach(write -> host.reject(write, TransactionRejection.PENDING));
-        active.clear();
+        List.copyOf(active.keySet()).forEach(this::deactivate);
         idle.clear();
         for (var identity : open) {
             var producer = newProducer(identity.producerId());
+            charge(identity.producerId(), ProducerOwner.accountOf(identity.producerId()));
             producer.recover(identity.epoch(), nowMs);
             update(producer);
         }
@@ -96,9 +113,14 @@ public final class TransactionParticipant<W> {
     public void onWrite(W write, String transactionalId, ProducerIdentity identity, long timeMs) {
         nowMs = timeMs;
         long producerId = identity.producerId();
-        if (active.size() >= MAX_ACTIVE_PRODUCERS && !active.containsKey(producerId)) {
-            host.reject(write, TransactionRejection.OVERLOADED);
-            return;
+        if (!active.containsKey(producerId)) {
+            // The id is not verified yet, so its tag may be that of another owner.
+            var account = host.writerOf(write).account();
+            if (!activeShare.admits(account, 1)) {
+                host.reject(write, TransactionRejection.OVERLOADED);
+                return;
+            }
+            charge(producerId, account);
         }
         var known = find(producerId);
         var producer = known == null ? newProducer(producerId) : known;
@@ -226,8 +248,12 @@ public final class TransactionParticipant<W> {
     /// Removes all waiting writes, so that the host can fail them.
     public List<W> takeWaiting() {
         var writes = new ArrayList<W>();
-        active.values().forEach(producer -> producer.takeWaiting(writes));
-        active.values().removeIf(producer -> !producer.isActive());
+        for (var producer : List.copyOf(active.values())) {
+            producer.takeWaiting(writes);
+            if (!producer.isActive()) {
+                deactivate(producer.producerId());
+            }
+        }
         return writes;
     }
 
@@ -250,12 +276,26 @@ public final class TransactionParticipant<W> {
             producer.queryIfDue(nowMs);
             return;
         }
-        active.remove(producerId);
+        deactivate(producerId);
         if (producer.hasUsefulGrant()) {
             idle.put(producerId, producer);
             if (idle.size() > MAX_IDLE_PRODUCERS) {
                 idle.pollFirstEntry();
             }
+        }
+    }
+
+    private void charge(long producerId, ResourceOwner account) {
+        if (accounts.putIfAbsent(producerId, account) == null) {
+            activeShare.add(account, 1);
+        }
+    }
+
+    private void deactivate(long producerId) {
+        active.remove(producerId);
+        var account = accounts.remove(producerId);
+        if (account != null) {
+            activeShare.add(account, -1);
         }
     }
 

@@ -53,7 +53,8 @@ final class QueuedProduce implements ProduceTicket {
         return new QueuedProduce(batch, ProducerOwner.UNKNOWN, _ -> {});
     }
 
-    ProducerOwner writer() {
+    @Override
+    public ProducerOwner writer() {
         return writer;
     }
 

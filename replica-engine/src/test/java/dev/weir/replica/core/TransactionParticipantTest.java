@@ -3,7 +3,10 @@ package dev.weir.replica.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.producer.ProducerOwner;
+import dev.weir.record.RecordBatchFormat;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,9 +38,15 @@ class TransactionParticipantTest {
     private final List<TransactionMessage.Acknowledgement> acknowledgements = new ArrayList<>();
     private final TransactionParticipant<String> participant =
             new TransactionParticipant<>(PARTITION, 1, new RecordingHost());
+    private ProducerOwner writer = new ProducerOwner(ResourceOwner.SYSTEM);
     private long nowMs;
 
     private final class RecordingHost implements TransactionParticipant.Host<String> {
+        @Override
+        public ProducerOwner writerOf(String write) {
+            return writer;
+        }
+
         @Override
         public boolean write(String write) {
             return calls.add("write " + write);
@@ -210,6 +219,32 @@ class TransactionParticipantTest {
         write("new", ID, TransactionParticipant.MAX_ACTIVE_PRODUCERS, 3);
 
         assertThat(calls).containsExactly("OVERLOADED new");
+    }
+
+    @Test
+    void ownerOfManyOpenTransactionsIsRefusedBeforeOthersAlsoAfterAnElection() {
+        var heavy = new ProducerOwner(ResourceOwner.user("heavy"));
+        var open =
+                IntStream.range(0, TransactionParticipant.MAX_ACTIVE_PRODUCERS * 4 / 5 - 1)
+                        .mapToObj(
+                                i ->
+                                        heavy.transactionalId(
+                                                RecordBatchFormat.FIRST_TRANSACTIONAL_PRODUCER_ID
+                                                        + i))
+                        .map(id -> new ProducerIdentity(id, (short) 3))
+                        .toList();
+        participant.recover(open, nowMs);
+
+        writer = heavy;
+        write("last", ID, 1, 3);
+        write("excess", ID, 2, 3);
+        writer = new ProducerOwner(ResourceOwner.user("light"));
+        write("light", ID, 3, 3);
+        assertThat(participant.takeWaiting()).containsExactly("last", "light");
+        writer = heavy;
+        write("after the release", ID, 2, 3);
+
+        assertThat(calls).containsExactly("OVERLOADED excess");
     }
 
     @Test

@@ -5,6 +5,7 @@ import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.group.core.GroupCoordinatorShard.Input;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.producer.ProducerOwner;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.OutcomeRun;
@@ -275,6 +276,11 @@ final class GroupTransactions implements TransactionParticipant.Host<GroupTransa
     long deadlineMs() {
         long deadlineMs = Math.min(participant.deadlineMs(), delayed.deadlineMs());
         return abortTimesMs.values().stream().reduce(deadlineMs, Math::min);
+    }
+
+    @Override
+    public ProducerOwner writerOf(Write write) {
+        return new ProducerOwner(write.owner());
     }
 
     @Override
