@@ -137,6 +137,7 @@ class MetadataArchitectureTest {
                 RECORDS,
                 IMAGE,
                 LOG,
+                "com.google.errorprone.annotations.concurrent",
                 "java.io",
                 "java.net",
                 "java.time",

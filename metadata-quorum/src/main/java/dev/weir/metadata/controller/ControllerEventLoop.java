@@ -65,6 +65,7 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
 
     private final LinkedBlockingQueue<Runnable> mailbox = new LinkedBlockingQueue<>();
     private final AtomicInteger commandsInMailbox = new AtomicInteger();
+    private final CommandQueueShare queueShare = new CommandQueueShare();
     private final ActiveController controller;
     private final int nodeId;
     private final long tickMs;
@@ -243,14 +244,17 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
             future.complete(new CommandOutcome.NotController(OptionalInt.empty()));
             return future;
         }
+        if (command instanceof ControllerCommand.Attributed(_, var author)) {
+            if (!queueShare.tryAcquire(author)) {
+                future.complete(
+                        busy("this user has too many commands at the controller; retry later"));
+                return future;
+            }
+            var _ = future.whenComplete((_, _) -> queueShare.release(author));
+        }
         if (commandsInMailbox.incrementAndGet() > MAX_QUEUED_COMMANDS) {
             commandsInMailbox.decrementAndGet();
-            future.complete(
-                    new CommandOutcome.Rejected(
-                            new CommandRejection(
-                                    CommandRejection.Code.BUSY,
-                                    "the controller's command queue is full"),
-                            offset));
+            future.complete(busy("the controller's command queue is full"));
             return future;
         }
         var deadlineNs = System.nanoTime() + timeout.toNanos();
@@ -263,16 +267,16 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
         return future;
     }
 
+    private CommandOutcome busy(String message) {
+        return new CommandOutcome.Rejected(
+                new CommandRejection(CommandRejection.Code.BUSY, message), offset);
+    }
+
     private void receive(QueuedCommand queued) {
         commandsInMailbox.decrementAndGet();
         var future = queued.future;
         if (System.nanoTime() - queued.deadlineNs >= 0) {
-            future.complete(
-                    new CommandOutcome.Rejected(
-                            new CommandRejection(
-                                    CommandRejection.Code.BUSY,
-                                    "the command timed out in the controller's queue"),
-                            offset));
+            future.complete(busy("the command timed out in the controller's queue"));
             return;
         }
         var commandId = pendingCommands.add(future, queued.deadlineNs);

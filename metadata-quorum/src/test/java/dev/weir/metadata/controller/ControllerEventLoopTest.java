@@ -21,6 +21,7 @@ import dev.weir.metadata.log.ProposalOutcome;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
+import dev.weir.metadata.record.MetadataChangeAuthor;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -69,6 +70,25 @@ class ControllerEventLoopTest {
         assertThat(rejected).isInstanceOf(CommandOutcome.Rejected.class);
         assertThat(((CommandOutcome.Rejected) rejected).rejection().code())
                 .isEqualTo(CommandRejection.Code.BUSY);
+    }
+
+    @Test
+    void userCannotFillTheQueueAndRegainsItsShare() throws Exception {
+        var heavy = new ControllerCommand.Attributed(command("1"), user("heavy"));
+        for (var i = 0; i < ControllerEventLoop.MAX_QUEUED_COMMANDS; i++) {
+            var _ = loop.submit(heavy, LONG);
+        }
+
+        var light =
+                loop.submit(new ControllerCommand.Attributed(command("1"), user("light")), LONG);
+        loop.start(log, null);
+
+        assertThat(get(light)).isInstanceOf(CommandOutcome.NotController.class);
+        assertThat(get(loop.submit(heavy, LONG))).isInstanceOf(CommandOutcome.NotController.class);
+    }
+
+    private static MetadataChangeAuthor user(String name) {
+        return new MetadataChangeAuthor(name, "10.0.0.1", "kafka", MetadataChangeAuthor.Kind.USER);
     }
 
     @Test

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
+import dev.weir.common.FairShare;
+import dev.weir.common.ResourceOwner;
+import dev.weir.metadata.record.MetadataChangeAuthor;
+
+/// Gives each user a [FairShare] of the controller's queue, through however many nodes it sends its
+/// commands. Some of the queue therefore always remains for other users and for the nodes.
+///
+/// Thread-safe.
+final class CommandQueueShare {
+
+    @GuardedBy("this")
+    private final FairShare share = new FairShare(ControllerEventLoop.MAX_QUEUED_COMMANDS);
+
+    /// Counts a command until its [#release], unless its author has too many.
+    synchronized boolean tryAcquire(MetadataChangeAuthor author) {
+        var owner = ownerOf(author);
+        if (!share.admits(owner, 1)) {
+            return false;
+        }
+        share.add(owner, 1);
+        return true;
+    }
+
+    synchronized void release(MetadataChangeAuthor author) {
+        share.add(ownerOf(author), -1);
+    }
+
+    private static ResourceOwner ownerOf(MetadataChangeAuthor author) {
+        return author.isAuthenticatedUser()
+                ? ResourceOwner.user(author.principal())
+                : ResourceOwner.address(author.host(), "");
+    }
+}
