@@ -51,6 +51,11 @@ abstract class ObservedGroupShard
     }
 
     @Override
+    public final void onReplayed(int lastEpoch) {
+        shard.onReplayed(lastEpoch);
+    }
+
+    @Override
     public final void onLoaded(ClusterImage image, CoordinatorTimestamp time) {
         run(this::afterReplay);
         run(() -> shard.onLoaded(image, time));

@@ -35,6 +35,9 @@ final class LogConfirmation {
                             && lastReplayedEpoch >= state.reopenedEpoch();
             isConfirmed = isConfirmed || hasCommittedSinceReopening || !isAloneWithElr(state);
         }
+        // An upgrade does not set the reopened epoch of an earlier election, so only the level
+        // at the time of the replay counts.
+        lastReplayedEpoch = -1;
     }
 
     /// Returns whether a member of the ELR may still take over with more committed records, or may
