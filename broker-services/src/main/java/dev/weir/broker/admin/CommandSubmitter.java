@@ -80,7 +80,7 @@ public final class CommandSubmitter {
             var rejection =
                     new CommandRejection(
                             CommandRejection.Code.BUSY,
-                            "the command timed out behind earlier commands of the same client;"
+                            "the command timed out behind earlier commands of the same user;"
                                     + " retry it");
             return CompletableFuture.completedStage(
                     new CommandOutcome.Rejected(rejection, metadata.image().offset()));

@@ -34,6 +34,9 @@ final class ParticipantSet {
     /// uses, so a grant replaces it. An earlier version treats the participant like any other.
     private static final long RETIRED = Long.MIN_VALUE;
 
+    /// The number of a retired participant that the client has added again, until its next grant.
+    private static final long ADDED_AGAIN = RETIRED + 1;
+
     private static final class Participant {
         ParticipantRegistration registration = ParticipantRegistration.NONE;
         long acknowledgedSequence;
@@ -143,7 +146,7 @@ final class ParticipantSet {
         if (known == null) {
             save(partition, ParticipantRegistration.NONE);
         } else if (known.isRetired()) {
-            renumber(partition, known, RETIRED + 1);
+            renumber(partition, known, ADDED_AGAIN);
         }
     }
 

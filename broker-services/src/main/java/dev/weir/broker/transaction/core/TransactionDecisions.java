@@ -33,7 +33,7 @@ final class TransactionDecisions {
 
     /// The most participants that are scanned after every message. Each of them sends messages, so
     /// with more, the work would grow with the square of their number.
-    private static final int MAX_PARTICIPANTS_PER_SCAN = 64;
+    private static final int MAX_COUNT_FOR_IMMEDIATE_SCAN = 64;
 
     /// The delay of a scan that several messages share.
     private static final long SCAN_DELAY_MS = 50;
@@ -216,7 +216,7 @@ final class TransactionDecisions {
         return true;
     }
 
-    /// Schedules the outcomes for a participant that has just registered.
+    /// Schedules the outcomes after a grant, which may have added a participant.
     void onGranted() {
         if (!tryDeferScan()) {
             scheduleResend();
@@ -224,7 +224,7 @@ final class TransactionDecisions {
     }
 
     private boolean tryDeferScan() {
-        if (participants.count() <= MAX_PARTICIPANTS_PER_SCAN) {
+        if (participants.count() <= MAX_COUNT_FOR_IMMEDIATE_SCAN) {
             return false;
         }
         scanAtMs = Math.min(scanAtMs, nowMs() + SCAN_DELAY_MS);

@@ -13,7 +13,9 @@ import java.util.List;
 ///
 /// A running producer can outlive the restore of a cluster. If a new producer got the same id, a
 /// partition would acknowledge the batches of one as duplicates of the other's. The first block of
-/// each timeline (ADR 0045) therefore starts after a random gap.
+/// each timeline (ADR 0045) therefore starts after a random gap. That makes a shared id unlikely,
+/// but not impossible, because nothing tells a restored cluster which ids were assigned since the
+/// copy.
 final class AllocateProducerIdsDecider {
 
     /// The number of producer ids in a block.

@@ -41,7 +41,7 @@ final class TopicChangeBatch {
     private final List<DeferredReply> proposers = new ArrayList<>();
     private final List<DeferredReply> otherReplies = new ArrayList<>();
     private DecisionContext context;
-    private int maxEncodedBytes;
+    private int estimatedBytes;
 
     /// Creates an empty batch for commands like `first`, which must be [shareable][#isShareable].
     TopicChangeBatch(ControllerCommand first, PendingProposals pending, DecisionContext context) {
@@ -91,10 +91,10 @@ final class TopicChangeBatch {
                 int bytes =
                         MetadataBatchCodec.encode(pending.nextBatch(added, first.requestedBy()))
                                 .length;
-                if (maxEncodedBytes + bytes > MetadataBatch.MAX_BYTES) {
+                if (estimatedBytes + bytes > MetadataBatch.MAX_BYTES) {
                     return false;
                 }
-                maxEncodedBytes += bytes;
+                estimatedBytes += bytes;
                 records.addAll(added);
                 proposers.add(new DeferredReply.Commit(id, result));
                 context = context.with(context.image().with(added));
