@@ -13,6 +13,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,6 +27,7 @@ import javax.net.ssl.TrustManager;
 /// Reports the time of a Kafka Metadata request over TLS, with 7,000 ACLs and 500 topics.
 /// `AclAuthorizerTest` bounds the work.
 @Tag("clients")
+@Isolated("The latencies would include the load of other tests")
 class AclMetadataLatencyTest {
     private static final int TOPICS = 500;
     private static final int ACLS = 7_000;
