@@ -730,7 +730,7 @@
 
   <profiles>
     <profile>
-      <!-- ./mvnw compile -Pchecks   runs Error Prone and NullAway, and checks the format of the Java sources. -->
+      <!-- ./mvnw test-compile -Pchecks   runs Error Prone and NullAway, and checks the format of the Java sources. -->
       <id>checks</id>
       <properties>
         <weir.sources.phase>validate</weir.sources.phase>
