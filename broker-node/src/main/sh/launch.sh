@@ -6,6 +6,8 @@ kind=cli
 # The smallest memory limit for a node, and the least that it needs outside the heap; see docs/guides/memory.md.
 min_limit_mib=512
 off_heap_mib=256
+# Below this CPU limit, a node runs without the optimizing compiler; see docs/guides/sizing.md.
+min_optimizing_millicores=250
 
 # Reports a configuration error. For a node, the exit code is EX_CONFIG, which a supervisor can tell from a crash.
 fail() {
@@ -20,23 +22,41 @@ lower_limit() {
     if [ -z "$limit_mib" ] || [ $(($1 >> 20)) -lt "$limit_mib" ]; then limit_mib=$(($1 >> 20)); fi
 }
 
-# Sets limit_mib to the lowest memory limit of this process's cgroup and its ancestors, or to nothing. In a container,
-# the cgroup is often mounted at the root instead of at its path.
-read_limit() {
-    limit_mib=
+# each_cgroup CONTROLLER FUNCTION   calls the function with the directory of this process's cgroup and of each ancestor.
+# In a container, the cgroup is often mounted at the root instead of at its path.
+each_cgroup() {
     while IFS=: read -r _ controllers group; do
-        case $controllers in
-            '') mount=/sys/fs/cgroup file=memory.max ;;
-            memory) mount=/sys/fs/cgroup/memory file=memory.limit_in_bytes ;;
+        case ,$controllers, in
+            ,,) mount=/sys/fs/cgroup ;;
+            *,"$1",*) mount=/sys/fs/cgroup/$1 ;;
             *) continue ;;
         esac
         group=/$group/
         while [ -n "$group" ]; do
             group=${group%/*}
-            if read -r bytes <"$mount$group/$file"; then lower_limit "$bytes"; fi
+            "$2" "$mount$group"
         done
     done </proc/self/cgroup
 } 2>/dev/null
+
+read_memory_limit() {
+    if read -r bytes <"$1/memory.max" || read -r bytes <"$1/memory.limit_in_bytes"; then lower_limit "$bytes"; fi
+}
+
+# Sets limit_mib to the lowest memory limit of this process's cgroup and its ancestors, or to nothing.
+read_limit() {
+    limit_mib=
+    each_cgroup memory read_memory_limit
+}
+
+# The optimizing compiler would take half of a small CPU limit for many minutes after each start.
+select_compiler() {
+    read -r quota period <"$1/cpu.max" ||
+        { read -r quota <"$1/cpu.cfs_quota_us" && read -r period <"$1/cpu.cfs_period_us"; } || return 0
+    # "max" and -1 mean that there is no limit.
+    case $quota$period in '' | *[!0-9]*) return ;; esac
+    if [ $((quota * 1000)) -lt $((period * min_optimizing_millicores)) ]; then jvm=-XX:TieredStopAtLevel=1; fi
+}
 
 # Sets heap_mib to the size in $heap, which has the syntax of -Xmx.
 parse_heap() {
@@ -92,6 +112,7 @@ case ${1-} in
         kind=server
         heap=512m
         jvm=
+        each_cgroup cpu select_compiler
         ;;
     bench | quickstart)
         # These commands call a few methods millions of times within seconds. Compiling them earlier reduces the CPU

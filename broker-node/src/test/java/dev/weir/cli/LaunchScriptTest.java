@@ -130,6 +130,22 @@ class LaunchScriptTest {
         assertThat(launch("server")).contains("-Xmx341m");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "0::/pod/node, pod/cpu.max, 10000 100000, true",
+        "0::/, cpu.max, 25000 100000, false",
+        "0::/, cpu.max, max 100000, false",
+        "'3:cpu,cpuacct:/a', cpu/a/cpu.cfs_quota_us, 10000, true",
+        "'3:cpu,cpuacct:/a', cpu/a/cpu.cfs_quota_us, -1, false"
+    })
+    void disablesOptimizingCompilerUnderASmallCpuLimit(
+            String membership, String file, String limit, boolean isDisabled) throws Exception {
+        cgroup(membership, "cpu/a/cpu.cfs_period_us", "100000");
+        cgroup(membership, file, limit);
+
+        assertThat(launch("server").contains("-XX:TieredStopAtLevel=1")).isEqualTo(isDisabled);
+    }
+
     @Test
     void heapVariableOverridesSizeFromLimit() throws Exception {
         environment.put("WEIR_HEAP", "768m");
