@@ -11,7 +11,10 @@ import dev.weir.log.sim.SimulatedDisk;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -49,6 +52,26 @@ class LogCompactionTest {
         assertThat(keyed.log.logEndOffset()).isEqualTo(end);
         assertThat(keyed.log.sizeBytes()).isLessThan(sizeBytes / 4);
         assertThat(keyed.compact(5_000)).as("no new records").isEqualTo(-1);
+    }
+
+    /// The positions are in the base offset and the leader epoch.
+    @ParameterizedTest
+    @ValueSource(ints = {2, 14})
+    void corruptionOutsideTheCrcIsReportedAndNotCopied(int position) {
+        fill(300, 10, 1);
+        var before = keyed.log.segments();
+        try (var file = disk.open(before.get(1).file())) {
+            file.write(position, ByteBuffer.wrap(new byte[] {1}));
+        }
+        var pass = keyed.log.beginCompaction(300, 5_000, true, () -> true, _ -> {}).orElseThrow();
+
+        do {
+            pass.run();
+        } while (keyed.log.complete(pass));
+
+        assertThat(pass.failure()).containsInstanceOf(LogException.CorruptLogException.class);
+        assertThat(keyed.log.scrub().firstCorruptSegment()).hasValue(before.get(1).baseOffset());
+        assertThat(keyed.log.segments()).isEqualTo(before);
     }
 
     @Test

@@ -6,10 +6,8 @@ import dev.weir.log.compaction.CompactionState.Pass;
 import dev.weir.log.compaction.CompactionState.Swap;
 import dev.weir.log.disk.WritePriority;
 import dev.weir.log.producer.AbortedIndex;
-import dev.weir.log.segment.BufferedBatchReader;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
-import dev.weir.record.BatchValidationResult;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordFormatException;
@@ -245,17 +243,20 @@ public final class CompactionTask implements Runnable {
 
     /// Adds the keys of a segment. Returns `false` if the map is full or the pass is cancelled.
     private boolean buildOffsetMap(OffsetMap map, LogSegment segment) {
-        var window = new BufferedBatchReader(segment.file(), segment.sizeBytes());
-        for (var position = 0; position < segment.sizeBytes(); ) {
-            var batch = readBatch(segment, window, position);
-            if (isCancelled || !buildOffsetMap(map, batch)) {
+        boolean hasSpace = true;
+        // Reads on when the map is full, because only the segment's end verifies the offsets in it.
+        for (var batches = new SealedSegmentReader(segment); batches.hasNext(); ) {
+            var batch = batches.next();
+            if (isCancelled) {
                 return false;
             }
-            scannedEndOffset = Math.max(scannedEndOffset, batch.nextOffset());
-            position += batch.sizeBytes();
+            hasSpace = hasSpace && buildOffsetMap(map, batch);
+            if (hasSpace) {
+                scannedEndOffset = Math.max(scannedEndOffset, batch.nextOffset());
+            }
             parameters.throttle().accept(batch.sizeBytes());
         }
-        return true;
+        return hasSpace;
     }
 
     private boolean buildOffsetMap(OffsetMap map, RecordBatch batch) {
@@ -292,10 +293,8 @@ public final class CompactionTask implements Runnable {
 
     private void readUncertainAborts(List<LogSegment> group, Consumer<RecordBatch> sink) {
         for (var segment : group) {
-            var window = new BufferedBatchReader(segment.file(), segment.sizeBytes());
-            for (var position = 0; position < segment.sizeBytes(); ) {
-                var batch = readBatch(segment, window, position);
-                position += batch.sizeBytes();
+            for (var batches = new SealedSegmentReader(segment); batches.hasNext(); ) {
+                var batch = batches.next();
                 if (isUncertainAbort(batch)) {
                     sink.accept(batch);
                 }
@@ -356,15 +355,11 @@ public final class CompactionTask implements Runnable {
     }
 
     private void write(LogSegment segment, CleanedSegment cleaned, boolean isLast) {
-        var window = new BufferedBatchReader(segment.file(), segment.sizeBytes());
-        for (var position = 0; position < segment.sizeBytes() && !isCancelled; ) {
-            var batch = readBatch(segment, window, position);
-            position += batch.sizeBytes();
+        for (var batches = new SealedSegmentReader(segment); batches.hasNext() && !isCancelled; ) {
+            var batch = batches.next();
             // Keep boundary batches even if they are empty, so that no segment ends in an offset
             // gap and all replicas derive the same start offset for each epoch.
-            var isBoundary =
-                    batch.leaderEpoch() != leaderEpoch
-                            || (isLast && position == segment.sizeBytes());
+            var isBoundary = batch.leaderEpoch() != leaderEpoch || (isLast && !batches.hasNext());
             leaderEpoch = batch.leaderEpoch();
             if (!batch.isControl()) {
                 writeRecords(batch, cleaned, isBoundary);
@@ -435,17 +430,5 @@ public final class CompactionTask implements Runnable {
             return false;
         }
         return true;
-    }
-
-    private static RecordBatch readBatch(
-            LogSegment segment, BufferedBatchReader window, int position) {
-        return switch (window.batchAt(position)) {
-            case BatchValidationResult.Valid(var batch) -> batch;
-            case BatchValidationResult check -> {
-                segment.markCorrupt();
-                throw new LogException.CorruptLogException(
-                        segment.path(), position, "a valid batch", check + "");
-            }
-        };
     }
 }
