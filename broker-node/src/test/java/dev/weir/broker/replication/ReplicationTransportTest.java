@@ -52,17 +52,17 @@ class ReplicationTransportTest {
         var addresses = TestReplicationPeer.addresses();
         try (var leader = TestReplicationPeer.start(LEADER, addresses);
                 var follower = TestReplicationPeer.start(FOLLOWER, addresses)) {
-            var random = new java.util.Random(42);
-            for (long end = 1; end <= 50_000; end++) {
-                follower.transport.send(
-                        LEADER, ReplicationLane.IN_SYNC, PARTITION, TestReplicaMessages.ack(end));
-                if (random.nextInt(2_000) == 0) {
-                    // Metadata with a different follower incarnation ends the stream on both sides.
-                    leader.transport.updateIncarnations(Map.of(FOLLOWER, new UUID(0, end)));
-                    java.util.concurrent.locks.LockSupport.parkNanos(30_000_000);
-                }
+            for (long first = 1; first < 50_000; first += 2_000) {
+                resendUntilReceived(follower, leader, first);
+                LongStream.range(first + 1, first + 500).forEach(end -> sendAck(follower, end));
+                resendUntilReceived(follower, leader, first + 500);
+                LongStream.range(first + 501, first + 2_000).forEach(end -> sendAck(follower, end));
+                int failures = follower.broken.size();
+                // Metadata with a different follower incarnation ends the stream on both sides.
+                leader.transport.updateIncarnations(Map.of(FOLLOWER, new UUID(0, first)));
+                await("the failure of the stream", () -> follower.broken.size() > failures);
             }
-            await("the last ack", () -> last(leader.received) == 50_000 || resent(follower));
+            resendUntilReceived(follower, leader, 50_001);
 
             assertThat(leader.received)
                     .extracting(one -> ((ReplicaMessage.Ack) one.message()).appendedEnd())
@@ -80,10 +80,19 @@ class ReplicationTransportTest {
         return last;
     }
 
-    private static boolean resent(TestReplicationPeer follower) {
+    private static void resendUntilReceived(
+            TestReplicationPeer follower, TestReplicationPeer leader, long end) {
+        await(
+                "the ack of " + end,
+                () -> {
+                    sendAck(follower, end);
+                    return last(leader.received) == end;
+                });
+    }
+
+    private static void sendAck(TestReplicationPeer follower, long end) {
         follower.transport.send(
-                LEADER, ReplicationLane.IN_SYNC, PARTITION, TestReplicaMessages.ack(50_000));
-        return false;
+                LEADER, ReplicationLane.IN_SYNC, PARTITION, TestReplicaMessages.ack(end));
     }
 
     @Test
