@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.AlterConfigsRequest;
-import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.api.v1.ConfigScope;
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
@@ -30,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Map;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /// Tests a node's limits on connections, on metadata watches, and on how far a watch may lag.
@@ -38,8 +36,6 @@ class WatchAndConnectionLimitsTest {
 
     /// More changes than fit into a watch's queue and all transport buffers.
     private static final int CHANGES = 2_500;
-
-    private static final int CHANGES_AT_A_TIME = 64;
 
     @TempDir private Path directory;
 
@@ -83,7 +79,7 @@ class WatchAndConnectionLimitsTest {
 
     @Test
     @Tag("long")
-    void endsWatchThatIsReadTooSlowly() throws Exception {
+    void endsWatchThatIsReadTooSlowly() {
         try (var node = TestCluster.singleNode(directory)) {
             var topic = new TestApiClient(node.channel()).createTopic("busy", 1);
             var small =
@@ -105,19 +101,17 @@ class WatchAndConnectionLimitsTest {
         }
     }
 
-    private static void change(TestNode node, TopicRef topic) throws InterruptedException {
-        var admin = AdminServiceGrpc.newStub(node.channel());
-        var permits = new Semaphore(CHANGES_AT_A_TIME);
+    /// Makes one change at a time, because concurrent changes can share one event of the watch.
+    private static void change(TestNode node, TopicRef topic) {
+        var admin = AdminServiceGrpc.newBlockingStub(node.channel());
         for (int i = 0; i < CHANGES; i++) {
-            assertThat(permits.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
             var change =
                     AlterConfigsRequest.newBuilder()
                             .setScope(ConfigScope.newBuilder().setTopic(topic.getName()))
                             .putSet("segment.ms", String.valueOf(1_000_000_000L + i))
                             .build();
-            admin.alterConfigs(change, new PermitReleasingObserver(permits));
+            admin.withDeadlineAfter(20, TimeUnit.SECONDS).alterConfigs(change);
         }
-        assertThat(permits.tryAcquire(CHANGES_AT_A_TIME, 20, TimeUnit.SECONDS)).isTrue();
     }
 
     private static RecordedStream<?, WatchMetadataResponse> watch(Channel channel, boolean reads) {
@@ -132,24 +126,6 @@ class WatchAndConnectionLimitsTest {
             StreamObserver<WatchMetadataResponse> responses) {
         stub.watchMetadata(WatchMetadataRequest.getDefaultInstance(), responses);
         return new NoOpObserver();
-    }
-
-    /// Releases a permit when a change completes.
-    private record PermitReleasingObserver(Semaphore permits)
-            implements StreamObserver<AlterConfigsResponse> {
-
-        @Override
-        public void onNext(AlterConfigsResponse response) {}
-
-        @Override
-        public void onError(Throwable failure) {
-            throw new AssertionError(failure);
-        }
-
-        @Override
-        public void onCompleted() {
-            permits.release();
-        }
     }
 
     /// A placeholder request observer for a call that sends only one request.
