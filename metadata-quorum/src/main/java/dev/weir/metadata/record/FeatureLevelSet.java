@@ -41,7 +41,8 @@ public record FeatureLevelSet(String feature, int level) implements MetadataReco
 
     /// The level from which several transactions may have a pending offset for one partition, the
     /// empty group id may have offsets, and batch, segment and index sizes have Kafka's ranges. A
-    /// group may mix the classic protocol with others. It adds no type of metadata record.
+    /// group may mix the classic protocol with others, and a transaction coordinator may retire
+    /// participants. It adds no type of metadata record.
     public static final int KAFKA_COMPATIBILITY_LEVEL = 8;
 
     /// The highest level that this build supports, and the level of a new cluster.

@@ -3,6 +3,7 @@ package dev.weir.broker.transaction.core;
 
 import dev.weir.broker.transaction.core.TransactionState.LastEnd;
 import dev.weir.broker.transaction.core.TransactionState.Phase;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
 
@@ -70,7 +71,9 @@ final class LegacyProtocol implements TransactionProtocol {
             return;
         }
         delayedRequests.onRequest(add.connection());
-        if (state().phase() == Phase.UNUSED) {
+        // A coordinator of an earlier version would leave a participant retired when it is added.
+        if (state().phase() == Phase.UNUSED
+                && context.image().featureLevel() >= FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL) {
             participants.retireUnacknowledged(state());
         }
         add.participants().forEach(participants::add);

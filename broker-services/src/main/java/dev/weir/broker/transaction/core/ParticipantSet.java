@@ -31,7 +31,7 @@ final class ParticipantSet {
     static final int PARTICIPANT_BYTES = 160;
 
     /// The registration number of a retired participant. It is below all numbers that a leader
-    /// uses, so a grant replaces it. An earlier version treats the participant like any other.
+    /// uses, so a grant replaces it.
     private static final long RETIRED = Long.MIN_VALUE;
 
     /// The number of a retired participant that the client has added again, until its next grant.

@@ -4,6 +4,7 @@ package dev.weir.broker.transaction.core;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -154,6 +155,12 @@ final class TransactionProtocolFixture {
         shard.onMetadataChanged(image, time());
         drain();
         return List.copyOf(leaders);
+    }
+
+    void raiseFeatureLevel(int level) {
+        image = image.with(List.of(new FeatureLevelSet(FeatureLevelSet.WEIR_VERSION, level)));
+        shard.onMetadataChanged(image, time());
+        drain();
     }
 
     void deleteTopic() {

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
 import dev.weir.broker.transaction.core.TransactionProtocolFixture.Leader;
+import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 import dev.weir.replica.core.TransactionRejection;
@@ -582,6 +583,7 @@ class TransactionProtocolTest {
 
     @Test
     void legacyTransactionsDoNotWaitForAFormerParticipant() {
+        cluster.raiseFeatureLevel(FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL);
         var identity = restartWhileFirstLacksACommit();
 
         for (boolean isCommit : List.of(true, false, true)) {
@@ -603,6 +605,7 @@ class TransactionProtocolTest {
 
     @Test
     void formerParticipantAcceptsLegacyWritesOnlyAfterItIsAdded() {
+        cluster.raiseFeatureLevel(FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL);
         var identity = restartWhileFirstLacksACommit();
         cluster.add(identity, 1, second);
         first.mayHaveLostRecords = true;
@@ -617,6 +620,23 @@ class TransactionProtocolTest {
 
         assertThat(first.entries).containsExactly("a", "commit", "b", "abort");
         assertThat(cluster.snapshot().state().outcomes().getLast().keepsEpoch()).isTrue();
+    }
+
+    /// A coordinator of an earlier version stores nothing when a client adds a known participant.
+    @Test
+    void formerParticipantStaysCurrentUntilTheUpgradeIsFinalized() {
+        cluster.raiseFeatureLevel(FeatureLevelSet.RECOVERY_LEVEL);
+        var identity = restartWhileFirstLacksACommit();
+        cluster.add(identity, 1, second);
+        cluster.failOver();
+        cluster.add(identity, 1, second);
+
+        first.isReachable = true;
+        first.produce(identity, "b");
+        cluster.advance(400);
+        cluster.endLegacy(identity, 1, false);
+
+        assertThat(first.entries).containsExactly("a", "commit", "b", "abort");
     }
 
     /// Initializes with a provisional acknowledgement, and then elects an unreachable leader whose
