@@ -110,6 +110,7 @@ public final class ActiveController {
 
     private Phase phase = new Phase.Standby();
     private ClusterImage applied = ClusterImage.EMPTY;
+    private long minProducerId;
 
     /// Whether something changed that may require an update of any partition.
     private boolean isMaintenanceDue;
@@ -224,6 +225,8 @@ public final class ActiveController {
     private void activate(long term, List<ControllerEffect> effects) {
         var activationId = applied.activation().activationId() + 1;
         phase = new Phase.Activating(term, activationId);
+        var timelineId = timelineIds.get();
+        minProducerId = AllocateProducerIdsDecider.minProducerId(applied, timelineId);
         // Metadata without a level belongs to a new cluster, which gets the highest one.
         boolean hasTimelines =
                 !applied.features().containsKey(FeatureLevelSet.WEIR_VERSION)
@@ -232,7 +235,7 @@ public final class ActiveController {
                 MetadataBatch.activation(
                         term,
                         activationId,
-                        hasTimelines ? Optional.of(timelineIds.get()) : Optional.empty());
+                        hasTimelines ? Optional.of(timelineId) : Optional.empty());
         effects.add(new Propose(term, batch, MetadataBatchCodec.encode(batch)));
     }
 
@@ -702,6 +705,7 @@ public final class ActiveController {
                 sessions.unfitBrokers(image.brokers()),
                 logEnds,
                 faults,
+                minProducerId,
                 settings,
                 configValidator);
     }

@@ -23,19 +23,28 @@ import java.util.UUID;
 ///   clock is unreliable
 /// @param logEnds the log ends reported by the candidates of recovery elections
 /// @param faults the replica faults reported by live brokers
+/// @param minProducerId the lowest producer id that this activation may assign
 record DecisionContext(
         ClusterImage image,
         SortedSet<Integer> connectedBrokers,
         SortedSet<Integer> unfitBrokers,
         ReportedLogEnds logEnds,
         FaultyReplicaTracker faults,
+        long minProducerId,
         ControllerSettings settings,
         ConfigValidator configValidator) {
 
     /// Returns a copy of this context with a different image.
     DecisionContext with(ClusterImage next) {
         return new DecisionContext(
-                next, connectedBrokers, unfitBrokers, logEnds, faults, settings, configValidator);
+                next,
+                connectedBrokers,
+                unfitBrokers,
+                logEnds,
+                faults,
+                minProducerId,
+                settings,
+                configValidator);
     }
 
     /// Returns the brokers that can receive new replicas: active brokers first. Fenced brokers are

@@ -23,7 +23,7 @@ class AllocateProducerIdsDeciderTest {
     }
 
     @Test
-    void blocksOfOneTimelineAreContiguous() {
+    void blocksOfOneActivationAreContiguous() {
         var log = ControllerHarness.withBroker();
         long end = allocate(log);
 

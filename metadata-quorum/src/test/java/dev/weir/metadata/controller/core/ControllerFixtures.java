@@ -118,6 +118,7 @@ final class ControllerFixtures {
                 new TreeSet<>(),
                 new ReportedLogEnds(),
                 new FaultyReplicaTracker(),
+                0,
                 ControllerSettings.DEFAULT,
                 ConfigKeys::validate);
     }

@@ -249,6 +249,7 @@ class PartitionLeaderElectorTest {
                         new TreeSet<>(),
                         all.logEnds(),
                         all.faults(),
+                        all.minProducerId(),
                         all.settings(),
                         all.configValidator());
         assertThat(PartitionLeaderElector.reconcile(P0, lost, oneDown))
@@ -352,6 +353,7 @@ class PartitionLeaderElectorTest {
                         new TreeSet<>(List.of(unfit)),
                         base.logEnds(),
                         base.faults(),
+                        base.minProducerId(),
                         base.settings(),
                         base.configValidator());
         return PartitionLeaderElector.reconcile(P0, ControllerFixtures.p0(image), context);

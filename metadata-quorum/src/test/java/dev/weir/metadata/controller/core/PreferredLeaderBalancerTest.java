@@ -65,6 +65,7 @@ class PreferredLeaderBalancerTest {
                         new TreeSet<>(List.of(1)),
                         new ReportedLogEnds(),
                         new FaultyReplicaTracker(),
+                        0,
                         ControllerSettings.DEFAULT,
                         allLive(image).configValidator());
         assertThat(balancer.tick(stuck, 2 * INTERVAL_MS)).isEmpty();
