@@ -251,8 +251,9 @@ final class NodeReportFindings {
                                     HealthCode.REPLICAS_CORRUPT,
                                     subject,
                                     node + " has corrupt records in " + replicas,
-                                    "They are repaired from another replica if one has them;"
-                                            + " otherwise reading them fails. Check the disk."));
+                                    "Reading them fails unless another replica has them. Check the"
+                                            + " disk. If this lasts, see WeirRecordsCorrupt in"
+                                            + " docs/guides/runbook.md."));
             case AHEAD ->
                     Optional.of(
                             ClusterFinding.degraded(
