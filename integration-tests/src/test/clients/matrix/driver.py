@@ -87,7 +87,14 @@ class KafkaPython:
         config["api_version_auto_timeout_ms"] = 60000  # The default of 2 s is too short while all clients start.
         self.client = lib.KafkaConsumer(topic, **config) if role == "CONSUMER" else lib.KafkaProducer(**config)
         if role == "TRANSACTIONAL":
-            self.client.init_transactions()
+            try:
+                self.client.init_transactions()
+            except lib.errors.KafkaError as error:
+                # A known client bug: see docs/reference/client-compatibility.md.
+                if "Cancelled" not in str(error) or "node_id=bootstrap" not in str(error):
+                    raise
+                self.client.close(timeout=0)
+                self.open(role, topic, group, *rest)
 
     def send(self, partition, value):
         self.client.send(self.topic, value.encode(), partition=int(partition)).get()
