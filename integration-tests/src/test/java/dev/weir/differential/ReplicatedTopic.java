@@ -122,6 +122,19 @@ final class ReplicatedTopic {
         }
     }
 
+    /// Returns whether a partition on Kafka has more offsets than its records and markers need.
+    boolean hasExtraOffsetsOnKafka() {
+        var kafka = sequence.kafka();
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            int node = leader(partition).node(kafka);
+            var response = kafka.call(node, ApiKeys.LIST_OFFSETS, 5, readRequest(partition, 0));
+            if (response.findPath("offset").asLong() > endOffsets[partition]) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// Swaps the leader and the follower of each partition.
     void moveLeaders() {
         sequence.brokers().forEach(broker -> PartitionLeaders.move(broker, name));

@@ -87,10 +87,15 @@ final class TransactionalRecordGenerator {
                         producer.sendOffset(group);
                     }
                 });
-        if (choices.flag()) {
+        boolean movesCoordinator = choices.flag();
+        if (movesCoordinator) {
             cluster.moveCoordinators();
         }
         producer.awaitTimeout();
+        if (movesCoordinator && topic.hasExtraOffsetsOnKafka()) {
+            // The timeout expired during the move, and both coordinators wrote the marker.
+            throw new RequestSequence.DivergedException();
+        }
         readAll();
         act(producer);
         var next = restart(producer);
