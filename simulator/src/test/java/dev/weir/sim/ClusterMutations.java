@@ -19,7 +19,7 @@ final class ClusterMutations {
                                     "LogComparison",
                                     "torn.size() < 2",
                                     "torn.size() < 1")
-                            .withLikelySeed(6),
+                            .withLikelySeed(106),
                     inController(
                                     "the shorter of two logs is elected",
                                     "A1 B1 H Q",

@@ -145,7 +145,7 @@ final class ReassignmentMutations {
                                     SCHEDULER,
                                     "return removesReplicas &&",
                                     "return removesReplicas && state.replicas().isEmpty() &&")
-                            .withLikelySeed(45),
+                            .withLikelySeed(52),
                     inController(
                                     "decommissions a node that still has replicas",
                                     "K6",

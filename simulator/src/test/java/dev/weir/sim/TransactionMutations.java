@@ -47,7 +47,7 @@ final class TransactionMutations {
                                     "ShardContext",
                                     "needsProof && records.isEmpty()",
                                     "false")
-                            .withLikelySeed(61),
+                            .withLikelySeed(171),
                     // KAFKA-18575.
                     inReplica(
                                     "a batch of the next transaction is appended before the marker",
