@@ -194,14 +194,11 @@ final class ClusterMutations {
                                     "recovery truncates a log at a corrupt batch",
                                     "I Q",
                                     "log-engine/src/main/java/dev/weir/log/recovery/LogRecovery.java",
-                                    "if (!mayDiscard(rule, scan)) {\n"
-                                            + "            throw new"
-                                            + " LogException.CorruptLogException(\n"
-                                            + "                    files.log(base),",
-                                    "if (request.mode() == null) {\n"
-                                            + "            throw new"
-                                            + " LogException.CorruptLogException(\n"
-                                            + "                    files.log(base),")
+                                    "if (rule.action() == Action.FAIL) {",
+                                    "if (rule.action() == Action.FAIL) {\n"
+                                            + "return scan.isEmpty() ? Action.DROP\n"
+                                            + ": Action.TRUNCATE; }\n"
+                                            + "if (request.mode() == null) {")
                             .withLikelySeed(37),
                     new Mutation(
                                     "a quarantined log is not replicated again",

@@ -79,9 +79,9 @@ class SimulatorTest {
     /// In these seeds, the last copy of an acknowledged record is presumed uncommitted. In seed
     /// 7375, it is in a log that cannot be opened. In seed 7383, it is instead only in the page
     /// cache of a node that has lost its journal. In seed 900170, compaction copied a batch with a
-    /// corrupt base offset.
+    /// corrupt base offset. In seed 1011616, recovery deleted the segment after a corrupt one.
     @ParameterizedTest
-    @ValueSource(longs = {1252, 5249, 7375, 7383, 900170})
+    @ValueSource(longs = {1252, 5249, 7375, 7383, 900170, 1011616})
     void operatorMistakesDestroyNoLastCopyInRegressionSeeds(long seed) {
         assertThat(SimulationScenario.MISTAKES.run(seed, false).violation()).isNull();
     }

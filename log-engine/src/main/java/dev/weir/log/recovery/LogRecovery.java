@@ -207,8 +207,7 @@ public final class LogRecovery {
                                             "HEADER_REPAIRED",
                                             "repaired the batch header at position "
                                                     + it.position()));
-            var action =
-                    rule.action() == Action.FAIL ? discardOrThrow(base, rule, scan) : rule.action();
+            var action = actionOrThrow(base, rule, scan);
             limitIndexMemory();
             decisions.add(new SegmentDecision(base, scan, rule, action));
             addedEntries += scan.index().view().storedCount();
@@ -300,26 +299,16 @@ public final class LogRecovery {
                         request.indexIntervalBytes()));
     }
 
-    private Action discardOrThrow(long base, Rule rule, SegmentRecoveryScanner.Result scan) {
-        if (!mayDiscard(rule, scan)) {
+    /// Throws in every mode, so that the records after the corruption remain for a salvage.
+    private Action actionOrThrow(long base, Rule rule, SegmentRecoveryScanner.Result scan) {
+        if (rule.action() == Action.FAIL) {
             throw new LogException.CorruptLogException(
                     files.log(base),
                     scan.end().position(),
                     "intact batches up to the recovery point " + request.recoveryPoint(),
                     rule + ": " + scan.detail());
         }
-        return scan.isEmpty() ? Action.DROP : Action.TRUNCATE;
-    }
-
-    /// Returns whether corrupt data may be discarded. A log normally keeps the data after the
-    /// corruption, so that it can be salvaged. The exception is a readable tail above the recovery
-    /// point: after a failed flush, a sealed sidecar does not prove that its batches reached the
-    /// disk.
-    private boolean mayDiscard(Rule rule, SegmentRecoveryScanner.Result scan) {
-        return isUnverified()
-                && rule == Rule.DURABLE_BYTES_CORRUPT
-                && scan.end().offset() >= request.recoveryPoint()
-                && !scan.hasUnreadableTail();
+        return rule.action();
     }
 
     private boolean isUnverified() {

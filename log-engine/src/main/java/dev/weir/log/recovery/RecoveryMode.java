@@ -9,8 +9,9 @@ public enum RecoveryMode {
     KEEP_ALL,
 
     /// For a directory that had an I/O error or lost its journal. Corruption below the recovery
-    /// point fails recovery, as with [#KEEP_ALL]. Above it, all batches before the first invalid
-    /// one are kept. They may exist only in the page cache, so they are copied to a new file.
+    /// point or in a sealed segment fails recovery, as with [#KEEP_ALL]. Otherwise all batches
+    /// before the first invalid one are kept. Those above the recovery point may exist only in the
+    /// page cache, so they are copied to a new file.
     KEEP_VALID_PREFIX,
 
     /// Like [#KEEP_ALL], but also discards a last batch whose base offset may be corrupt; see

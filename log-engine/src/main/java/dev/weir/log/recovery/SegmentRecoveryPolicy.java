@@ -91,8 +91,7 @@ public final class SegmentRecoveryPolicy {
         TRUNCATE,
         /// Delete the segment and all later segments.
         DROP,
-        /// Fail recovery. If the [RecoveryMode] allows data to be discarded, [#TRUNCATE] or [#DROP]
-        /// applies instead.
+        /// Fail recovery, and discard nothing.
         FAIL
     }
 

@@ -98,7 +98,6 @@ final class SegmentRecoveryScanner {
     /// @param sidecar the state of the sidecar
     /// @param content the state of the batches
     /// @param durable whether the first defect lies in data that was durable
-    /// @param hasUnreadableTail whether a page beyond the valid batches could not be read
     /// @param end the end of the valid batches
     /// @param index the index of the valid batches
     /// @param epochs the leader epoch history up to `end`
@@ -112,7 +111,6 @@ final class SegmentRecoveryScanner {
             SidecarState sidecar,
             ContentState content,
             boolean durable,
-            boolean hasUnreadableTail,
             Entry end,
             SegmentIndex index,
             LeaderEpochHistory epochs,
@@ -133,7 +131,6 @@ final class SegmentRecoveryScanner {
                     sidecar,
                     content,
                     durable,
-                    hasUnreadableTail,
                     end,
                     index,
                     epochs,
@@ -487,7 +484,6 @@ final class SegmentRecoveryScanner {
                 content,
                 // An unreadable page may hold records that were acknowledged after the checkpoint.
                 endOffset < Math.max(request.recoveryPoint(), sealedEnd()) || hasUnreadableTail,
-                hasUnreadableTail,
                 index.end(endOffset, Math.toIntExact(endPosition)),
                 index,
                 epochs,

@@ -23,12 +23,10 @@ import java.util.Optional;
 ///
 /// The kernel marks pages clean when it fails to write them. They can still be read, but flushing
 /// them again succeeds without writing anything. The batches are therefore copied to a temporary
-/// file, which is flushed, given a sidecar, and renamed to a segment that starts where the copy
-/// begins.
+/// file, which is flushed and renamed to a segment that starts where the copy begins.
 ///
-/// The rename is the commit point. A crash before it leaves only files that recovery deletes, or a
-/// sidecar that also describes the old file correctly. After it, the old file's data at and above
-/// the new base offset is no longer part of the log.
+/// The rename is the commit point. A crash before it leaves only files that recovery deletes. After
+/// it, the old file's data at and above the new base offset is no longer part of the log.
 ///
 /// Not thread-safe. Runs during recovery, before the log is opened.
 final class TailRewriter {
@@ -137,14 +135,25 @@ final class TailRewriter {
             file.flush();
         }
         var newEnd = index.end(end.offset(), end.position() - from.position());
-        var sidecar = writeSidecar(index, newEnd);
-        disk.rename(tmp, path);
-        files.syncEntries(false);
+        SegmentSidecar sidecar;
+        if (from.position() == 0) {
+            // Until the rename, a sealed sidecar would declare the old file of this name durable.
+            install(tmp, path);
+            sidecar = writeSidecar(index, newEnd);
+        } else {
+            sidecar = writeSidecar(index, newEnd);
+            install(tmp, path);
+        }
         return LogSegment.recovered(
                 files.context(),
                 new LogSegment.SegmentFiles(path, disk.open(path), sidecar),
                 index,
                 newEnd);
+    }
+
+    private void install(Path tmp, Path path) {
+        disk.rename(tmp, path);
+        files.syncEntries(false);
     }
 
     private LogSegment recoveredSegment(Path path, DiskFile file, SegmentIndex index, Entry end) {

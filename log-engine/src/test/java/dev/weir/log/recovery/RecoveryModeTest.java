@@ -107,27 +107,24 @@ class RecoveryModeTest {
         assertRejected(2, KEEP_VALID_PREFIX, "DURABLE_BYTES_CORRUPT");
     }
 
-    /// After a failed flush, a sealed sidecar does not prove that its batches reached the disk.
+    /// A segment is sealed only after its flush, so later records may have been acknowledged.
     @Test
-    void corruptSealedSegmentAboveRecoveryPointIsTruncatedOnlyAfterAnIoError() {
+    void rejectsCorruptSealedSegmentAboveRecoveryPoint() {
         log.writeSealed(0, batches(0, 1, 2, 3));
         log.writeActive(4, batches(4));
         log.corruptValue(3);
         assertRejected(2, KEEP_ALL, "DURABLE_BYTES_CORRUPT");
-
-        assertThat(ranges(log.recover(2, KEEP_VALID_PREFIX))).containsExactly("0-2", "2-3");
+        assertRejected(2, KEEP_VALID_PREFIX, "DURABLE_BYTES_CORRUPT");
     }
 
     @Test
-    void sealedSegmentWithoutValidBatchAboveRecoveryPointIsDeletedOnlyAfterAnIoError() {
+    void rejectsSealedSegmentWithoutValidBatchAboveRecoveryPoint() {
         log.writeSealed(0, batches(0, 1));
         log.writeSealed(2, batches(2, 3));
         log.writeActive(4, batches(4));
         log.trim(log.files.log(2), BATCH_BYTES / 2);
         assertRejected(2, KEEP_ALL, "DURABLE_BYTES_CORRUPT");
-
-        assertThat(ranges(log.recover(2, KEEP_VALID_PREFIX))).containsExactly("0-2");
-        assertThat(log.files.segmentBaseOffsets()).containsExactly(0L);
+        assertRejected(2, KEEP_VALID_PREFIX, "DURABLE_BYTES_CORRUPT");
     }
 
     /// The base offset 5 differs from the expected offset 1 in one bit.
