@@ -152,6 +152,11 @@ class SimulatorTest {
         assertThat(SimulationScenario.GROUPS.run(seed, false).violation()).isNull();
     }
 
+    @Test
+    void expiredIdMayExhaustItsNextProducerIdWithinOneAppend() {
+        assertThat(SimulationScenario.TRANSACTIONS.run(1008803, false).violation()).isNull();
+    }
+
     /// Continues after the seeds of the tests above.
     @ParameterizedTest
     @CsvSource({

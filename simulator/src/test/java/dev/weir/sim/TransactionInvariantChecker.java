@@ -472,15 +472,21 @@ final class TransactionInvariantChecker {
         }
         boolean hasNewProducerId =
                 state != null && state.identity().producerId() != before.identity().producerId();
+        boolean mayHaveExpired =
+                simulation.wallMs() - before.lastUsedMs() >= simulation.plan().idExpirationMs();
         // A tombstone is not written if the id is created again before the next append.
         if (state == null || (hasNewProducerId && state.previousProducerId() < 0)) {
             counters.expiredIds++;
 
-            if (simulation.wallMs() - before.lastUsedMs() < simulation.plan().idExpirationMs()) {
+            if (!mayHaveExpired) {
                 throw new InvariantViolation(
                         "K", transactionalId + " is deleted before it has expired");
             }
             return;
+        }
+        if (mayHaveExpired && state.previousProducerId() > before.identity().producerId()) {
+            // A new id can exhaust its first producer id before its first state is written.
+            history.expiredProducerId = before.identity().producerId();
         }
         counters.producerIdChanges += hasNewProducerId ? 1 : 0;
         var legacy = SimTransactionalProducer.Protocol.LEGACY.name();
