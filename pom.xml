@@ -73,8 +73,9 @@
     <weir.werror>-Werror</weir.werror>
     <!-- JVM options for tests. Tests are too short for the optimizing JIT to pay off; without it, they use a third of
          the CPU time. A smaller code cache or metaspace causes full collections, which pause all nodes in the JVM.
+         every.jvm explains the number of carrier threads.
          The last option makes JUnit fail for a test that it cannot run, such as a private method. -->
-    <weir.jvm>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -Djunit.platform.discovery.issue.severity.critical=WARNING</weir.jvm>
+    <weir.jvm>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -Djdk.virtualThreadScheduler.parallelism=64 -Djunit.platform.discovery.issue.severity.critical=WARNING</weir.jvm>
     <!-- Further options for the JVM of the integration tests. -->
     <weir.it.jvm/>
     <!-- Set by ./mvnw. -->
