@@ -4,6 +4,7 @@ package dev.weir.client.net;
 import io.grpc.ChannelCredentials;
 import io.grpc.LoadBalancerRegistry;
 import io.grpc.internal.PickFirstLoadBalancerProvider;
+import io.grpc.netty.InternalNettyChannelBuilder;
 import io.grpc.netty.NettyChannelBuilder;
 
 import java.net.URI;
@@ -47,7 +48,11 @@ public record NodeAddress(String host, int port) {
         DefaultLoadBalancer.register();
         try {
             var target = new URI(NodeNameResolverProvider.SCHEME, "", "/" + this, null);
-            return NettyChannelBuilder.forTarget(target.toString(), credentials);
+            var builder = NettyChannelBuilder.forTarget(target.toString(), credentials);
+            // With tracing, gRPC searches the class path for OpenCensus whenever it builds a
+            // channel. That pins a virtual thread, and can deadlock a JVM with few carrier threads.
+            InternalNettyChannelBuilder.setTracingEnabled(builder, false);
+            return builder;
         } catch (URISyntaxException e) {
             throw new IllegalArgumentException(
                     "'" + this + "' is not a valid connection target", e);

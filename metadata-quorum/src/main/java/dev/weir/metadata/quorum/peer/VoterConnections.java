@@ -10,6 +10,7 @@ import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalNettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
@@ -59,6 +60,8 @@ public final class VoterConnections {
     ManagedChannel open(String address) {
         var builder =
                 NettyChannelBuilder.forTarget(address).proxyDetector(_ -> null).disableRetry();
+        // Tracing searches the class path for each channel, which pins a virtual thread.
+        InternalNettyChannelBuilder.setTracingEnabled(builder, false);
         if (outbound == null) {
             builder.usePlaintext();
         } else {
