@@ -22,6 +22,8 @@ import dev.weir.api.v1.ServerLimits;
 import dev.weir.api.v1.TopicDescription;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.record.RecordBatch;
+import dev.weir.testkit.Await;
+import dev.weir.testkit.FreePorts;
 
 import io.grpc.Server;
 import io.grpc.Status;
@@ -90,7 +92,9 @@ final class FakeNode implements AutoCloseable {
     final Queue<String> describedNames = new ConcurrentLinkedQueue<>();
     volatile long creditBytes = 4L * 1024 * 1024;
     private volatile Server server;
-    private int port;
+
+    /// Not chosen by the kernel, which could give it to another socket during a restart.
+    private final int port = FreePorts.next();
 
     private final FakeGroupCoordinator group;
 
@@ -105,7 +109,14 @@ final class FakeNode implements AutoCloseable {
         start();
     }
 
-    void start() throws IOException {
+    /// Starts the server, and retries if the kernel has not released its port yet.
+    void start() {
+        Await.await("port " + port)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(this::listen);
+    }
+
+    private void listen() throws IOException {
         server =
                 NettyServerBuilder.forAddress(
                                 new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
@@ -116,7 +127,6 @@ final class FakeNode implements AutoCloseable {
                         .addService(transactions)
                         .build()
                         .start();
-        port = server.getPort();
     }
 
     /// Stops the server and closes all connections immediately.
