@@ -70,11 +70,12 @@ final class BenchmarkSession implements AutoCloseable {
         progress("starting %d Weir nodes", nodes);
         var home = directory.resolve(WeirSystemUnderTest.NAME);
         return options.weirBinary == null
-                ? WeirSystemUnderTest.buildAndStart(processes, nodes, home, usesTls)
+                ? WeirSystemUnderTest.buildAndStart(
+                        processes, weirEnvironment(), nodes, home, usesTls)
                 : new WeirSystemUnderTest(
                         processes,
                         options.weirBinary.toAbsolutePath().toString(),
-                        Map.of(),
+                        weirEnvironment(),
                         nodes,
                         home,
                         usesTls);
@@ -94,7 +95,7 @@ final class BenchmarkSession implements AutoCloseable {
                 new WeirSystemUnderTest(
                         processes,
                         binary,
-                        Map.of(),
+                        weirEnvironment(),
                         nodes,
                         directory.resolve("before"),
                         kafka.usesTls);
@@ -115,7 +116,28 @@ final class BenchmarkSession implements AutoCloseable {
         var client = kafka.client();
         progress("starting %d Kafka nodes", nodes);
         return new KafkaSystemUnderTest(
-                processes, nodes, directory.resolve("kafka"), kafka.config, client, tls);
+                processes,
+                nodes,
+                options.heap == null ? KafkaBenchmarkCluster.DEFAULT_HEAP : options.heap,
+                directory.resolve("kafka"),
+                kafka.config,
+                client,
+                tls);
+    }
+
+    private Map<String, String> weirEnvironment() {
+        return options.heap == null ? Map.of() : Map.of("WEIR_HEAP", options.heap);
+    }
+
+    /// Kills the only running cluster and deletes its files, so that another can be started.
+    void discard(SystemUnderTest system) {
+        system.closeClients();
+        var nodes =
+                system.nodePids().stream().flatMap(pid -> ProcessHandle.of(pid).stream()).toList();
+        nodes.forEach(ProcessHandle::destroyForcibly);
+        nodes.forEach(node -> node.onExit().join());
+        processes.close();
+        deleteRecursively(directory.resolve(system.name()));
     }
 
     /// Checks the free disk space.
@@ -185,12 +207,16 @@ final class BenchmarkSession implements AutoCloseable {
             progress("data and logs are in %s", directory);
             return;
         }
-        try (var files = Files.walk(directory)) {
+        deleteRecursively(directory);
+    }
+
+    private void deleteRecursively(Path root) {
+        try (var files = Files.walk(root)) {
             for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);
             }
         } catch (IOException e) {
-            progress("warning: cannot remove %s: %s", directory, e);
+            progress("warning: cannot remove %s: %s", root, e);
         }
     }
 }

@@ -80,6 +80,14 @@ final class CommonBenchmarkOptions {
                             + " a change.")
     @Nullable Path baselineBinary;
 
+    @Option(
+            names = "--heap",
+            paramLabel = "SIZE",
+            description =
+                    "The heap of each node of both systems, such as 2g. Default: each system's own,"
+                            + " or 512m in 'growth'.")
+    @Nullable String heap;
+
     /// Validates the options.
     ///
     /// @throws ComparisonException if a number is out of range

@@ -19,6 +19,7 @@ import picocli.CommandLine.Command;
         },
         subcommands = {
             EverydayScenario.class,
+            GrowthScenario.class,
             ProduceScenario.class,
             ConsumeScenario.class,
             LatencyScenario.class,

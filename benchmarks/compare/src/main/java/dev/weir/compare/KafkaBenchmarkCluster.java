@@ -29,8 +29,8 @@ final class KafkaBenchmarkCluster {
                     "-XX:+ExplicitGCInvokesConcurrent",
                     "-Djava.awt.headless=true");
 
-    /// The heap options that `kafka-server-start.sh` uses.
-    static final List<String> HEAP_OPTIONS = List.of("-Xms1g", "-Xmx1g");
+    /// The heap size that `kafka-server-start.sh` uses.
+    static final String DEFAULT_HEAP = "1g";
 
     /// Removes a deleted topic's files quickly instead of after a minute. It has no other effect on
     /// the benchmarks.
@@ -43,6 +43,7 @@ final class KafkaBenchmarkCluster {
     private final List<Path> configs = new ArrayList<>();
     private final List<Path> dataDirectories = new ArrayList<>();
     private final String bootstrap;
+    private final List<String> heapOptions;
 
     /// Formats and starts the nodes, without waiting for them to be ready.
     ///
@@ -51,10 +52,12 @@ final class KafkaBenchmarkCluster {
     KafkaBenchmarkCluster(
             ChildProcessManager processManager,
             int nodes,
+            String heap,
             Path directory,
             List<String> extraProperties,
             Optional<SecureClusterFiles> tls) {
         this.processManager = processManager;
+        heapOptions = List.of("-Xms" + heap, "-Xmx" + heap);
         var ports = freePorts(nodes * 2);
         bootstrap =
                 ports.subList(0, nodes).stream()
@@ -113,6 +116,10 @@ final class KafkaBenchmarkCluster {
         return bootstrap;
     }
 
+    List<String> heapOptions() {
+        return heapOptions;
+    }
+
     List<Path> dataDirectories() {
         return dataDirectories;
     }
@@ -149,8 +156,8 @@ final class KafkaBenchmarkCluster {
         return command;
     }
 
-    private static List<String> serverCommand(Path properties) {
-        var options = new ArrayList<>(HEAP_OPTIONS);
+    private List<String> serverCommand(Path properties) {
+        var options = new ArrayList<>(heapOptions);
         options.addAll(JVM_OPTIONS);
         var command = javaCommand("log4j2-node.xml", options);
         command.addAll(List.of("kafka.Kafka", properties.toString()));

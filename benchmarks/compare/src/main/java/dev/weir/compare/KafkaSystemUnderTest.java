@@ -36,12 +36,14 @@ final class KafkaSystemUnderTest implements SystemUnderTest {
     KafkaSystemUnderTest(
             ChildProcessManager processes,
             int nodes,
+            String heap,
             Path directory,
             List<String> extraProperties,
             KafkaClientLauncher.ClientKind client,
             Optional<SecureClusterFiles> tls) {
         this.processes = processes;
-        this.nodes = new KafkaBenchmarkCluster(processes, nodes, directory, extraProperties, tls);
+        this.nodes =
+                new KafkaBenchmarkCluster(processes, nodes, heap, directory, extraProperties, tls);
         var security = tls.map(SecureClusterFiles::kafkaClientSettings);
         clients = new KafkaClientLauncher(processes, this.nodes.bootstrap(), client, security);
         admin =
@@ -77,12 +79,17 @@ final class KafkaSystemUnderTest implements SystemUnderTest {
                         AppInfoParser.getVersion(),
                         nodes.pids().size(),
                         clients.security().isPresent() ? " with TLS" : "",
-                        String.join(" ", KafkaBenchmarkCluster.HEAP_OPTIONS)
+                        String.join(" ", nodes.heapOptions())
                                 + " "
                                 + String.join(" ", KafkaBenchmarkCluster.JVM_OPTIONS),
                         clients.client() == KafkaClientLauncher.ClientKind.SAME
                                 ? "equivalent to weir bench"
                                 : "Kafka's ProducerPerformance and ConsumerPerformance");
+    }
+
+    @Override
+    public void closeClients() {
+        admin.close();
     }
 
     @Override

@@ -97,6 +97,9 @@ interface SystemUnderTest {
     /// Returns the process ids of the nodes.
     List<Long> nodePids();
 
+    /// Closes the connections that this object has to the nodes.
+    default void closeClients() {}
+
     /// Creates a topic and waits until every partition has a leader and a complete ISR.
     void createTopic(TopicSpec topic);
 

@@ -122,15 +122,21 @@ final class WeirSystemUnderTest implements SystemUnderTest {
     /// Rebuilds Weir if the sources have changed and starts the resulting binary. It avoids the
     /// `weir` wrapper script, which scans all sources on every invocation.
     static WeirSystemUnderTest buildAndStart(
-            ChildProcessManager processes, int nodes, Path directory, boolean usesTls) {
+            ChildProcessManager processes,
+            Map<String, String> extraEnvironment,
+            int nodes,
+            Path directory,
+            boolean usesTls) {
         var root = Path.of(System.getProperty("weir.root", ".")).toAbsolutePath();
         processes.run(
                 "weir-build", List.of(root.resolve("weir").toString(), "--version"), Map.of());
         var target = root.resolve("broker-node/target");
+        var environment = new HashMap<>(extraEnvironment);
+        environment.put("WEIR_CACHE_DIR", target.resolve("unpacked").toString());
         return new WeirSystemUnderTest(
                 processes,
                 target.resolve("weir").toString(),
-                Map.of("WEIR_CACHE_DIR", target.resolve("unpacked").toString()),
+                environment,
                 nodes,
                 directory,
                 usesTls);

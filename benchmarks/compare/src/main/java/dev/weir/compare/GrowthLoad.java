@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.compare;
+
+import java.util.List;
+import java.util.Locale;
+
+/// A kind of state that the `growth` benchmark increases, with its three default sizes.
+enum GrowthLoad {
+    /// Open connections to one node.
+    CONNECTIONS(500, 2_000, 8_000),
+    /// Producer ids that have each written one record.
+    PRODUCERS(2_000, 10_000, 50_000),
+    /// Transactional ids that are initialized.
+    TRANSACTIONAL_IDS(1_000, 5_000, 20_000),
+    /// Groups with 100 committed offsets each.
+    GROUPS(200, 1_000, 4_000),
+    /// Topics with three partitions, each of which has accepted a write.
+    TOPICS(30, 300, 1_900),
+    /// Keys that are written twice to one partition, which is then compacted.
+    KEYS(3_000_000, 6_000_000, 20_000_000),
+    /// Partitions that are idle for half a minute.
+    IDLE(3, 600, 6_000),
+    /// Megabytes that a consumer reads from a cold page cache.
+    REPLAY(250, 1_000, 4_000);
+
+    private final List<Integer> sizes;
+
+    GrowthLoad(int small, int medium, int large) {
+        sizes = List.of(small, medium, large);
+    }
+
+    List<Integer> sizes() {
+        return sizes;
+    }
+
+    @Override
+    public String toString() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+}
