@@ -2,6 +2,7 @@
 package dev.weir.broker;
 
 import dev.weir.broker.ShutdownSequence.Component;
+import dev.weir.broker.admin.CompactionProblem;
 import dev.weir.broker.admin.RetentionWarningMonitor;
 import dev.weir.broker.audit.AuditRecorder;
 import dev.weir.broker.catalog.LeadershipConfirmer;
@@ -378,6 +379,7 @@ public final class BrokerNode implements AutoCloseable {
         transactionChannel.connect(services.transactionChannel());
         audit.start(services.auditWriter());
         problems.addSource(audit::problem);
+        problems.addSource(() -> CompactionProblem.of(data.dueCompactions(), source.image()));
         metrics.count(NodeMetric.AUDIT_DROPPED, audit::droppedEvents);
         NodeGauges.registerBudgets(metrics, services.budgets());
         shutdown.add(Component.PEER_NAMES, PeerDnsPrefetcher.start(source));

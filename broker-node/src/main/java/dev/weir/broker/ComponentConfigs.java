@@ -87,7 +87,8 @@ final class ComponentConfigs {
                 config.get(BrokerConfigKey.LOG_RETENTION_CHECK_INTERVAL_MS),
                 LogDirectoryConfig.DEFAULT
                         .withMaxOpenFiles(DESCRIPTORS.logFiles())
-                        .withMaxSegmentHeapBytes(MemoryLimits.segmentBytes()),
+                        .withMaxSegmentHeapBytes(MemoryLimits.segmentBytes())
+                        .withMaxOffsetMapBytes(MemoryLimits.offsetMapBytes()),
                 new DirectoryScrubber.Rate(
                         config.get(BrokerConfigKey.LOG_SCRUB_BYTES_PER_SECOND),
                         config.get(BrokerConfigKey.LOG_SCRUB_INTERVAL_MS)));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import com.sun.management.OperatingSystemMXBean;
+
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.group.GroupCoordinator;
@@ -20,8 +22,10 @@ import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.core.TransactionalProducerIds;
 
+import java.lang.management.ManagementFactory;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
 /// Divides the heap and the direct memory of a node, and creates its memory budgets.
 ///
@@ -46,6 +50,10 @@ record MemoryLimits(long heapBytes, long unitBytes) {
     private static final int LARGEST_REQUEST_DIVISOR = 12;
     private static final int GRPC_BUFFERS_DIVISOR = 5;
     private static final int RECEIVE_BUFFERS_DIVISOR = 2;
+    private static final int OFFSET_MAP_DIVISOR = 8;
+
+    /// Fits into the 256 MiB of a container that the launcher keeps free of heap.
+    private static final long SMALL_OFFSET_MAP_BYTES = 64 << 20;
 
     /// The default of `max.connections` is one for this much heap, and at least [#MIN_CONNECTIONS].
     private static final int HEAP_BYTES_PER_CONNECTION = 32 << 10;
@@ -101,6 +109,27 @@ record MemoryLimits(long heapBytes, long unitBytes) {
     /// of [Share#NODE].
     static long segmentBytes() {
         return Runtime.getRuntime().maxMemory() / SEGMENTS_DIVISOR;
+    }
+
+    /// Returns the native memory that compaction may use for keys while it runs.
+    static long offsetMapBytes() {
+        return offsetMapBytes(
+                Runtime.getRuntime().maxMemory(),
+                () ->
+                        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
+                                .getTotalMemorySize());
+    }
+
+    /// Returns an eighth of the heap size, or less if a large heap leaves little other memory.
+    ///
+    /// @param totalBytes the memory of the container or the machine, which is slow to determine
+    static long offsetMapBytes(long heapBytes, LongSupplier totalBytes) {
+        long bytes = heapBytes / OFFSET_MAP_DIVISOR;
+        if (bytes <= SMALL_OFFSET_MAP_BYTES) {
+            return bytes;
+        }
+        long otherBytes = totalBytes.getAsLong() - heapBytes;
+        return Math.clamp(otherBytes / OFFSET_MAP_DIVISOR, SMALL_OFFSET_MAP_BYTES, bytes);
     }
 
     /// Returns the limit for the transactional ids of one partition of `__transaction_state`. All

@@ -15,6 +15,7 @@ import dev.weir.log.journal.Journal;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.replica.CatchUpThrottles;
 import dev.weir.replica.PartitionStatus;
+import dev.weir.replica.storage.CompactionStatus;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DirectoryScrubber;
 
@@ -56,6 +57,12 @@ final class NodeGauges {
                 NodeMetric.PARTITION_COMMITTED_TRUNCATIONS, sources.data::committedTruncations);
         registerScrubs(metrics, sources.data.scrubbers());
         registerJournals(metrics, sources.data);
+        metrics.gauge(
+                NodeMetric.COMPACTION_BACKLOG,
+                () ->
+                        sources.data.dueCompactions().stream()
+                                .mapToLong(CompactionStatus::backlogBytes)
+                                .sum());
         metrics.gauge(NodeMetric.PARTITIONS, () -> sources.data.partitions().all().size());
         metrics.gauge(
                 NodeMetric.PARTITIONS_LEADING, () -> count(sources.data, PartitionStatus::leading));

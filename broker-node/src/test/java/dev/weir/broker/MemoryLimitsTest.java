@@ -29,6 +29,13 @@ class MemoryLimitsTest {
     private static final int MESSAGE_BYTES = 4 << 20;
 
     @ParameterizedTest
+    @CsvSource({"256, 768, 32", "2048, 6144, 256", "3072, 4096, 128", "3840, 4096, 64"})
+    void offsetMapGrowsWithTheHeapButFitsBesideIt(long heapMib, long totalMib, long mapMib) {
+        assertThat(MemoryLimits.offsetMapBytes(heapMib << 20, () -> totalMib << 20))
+                .isEqualTo(mapMib << 20);
+    }
+
+    @ParameterizedTest
     @CsvSource({"67108864, 1", "67108864, 10", "536870912, 30", "100000007, 50"})
     void heldAndWaitingBytesFitWithinHeapPercentage(long heapBytes, int percent) {
         var shares = MemoryLimits.of(heapBytes, percent);

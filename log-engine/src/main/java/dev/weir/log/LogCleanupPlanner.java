@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.log.compaction.CompactionBacklog;
 import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.compaction.UncertainAborts;
@@ -22,7 +23,7 @@ import java.util.function.Predicate;
 ///
 /// A segment is deleted only if it lies below the checkpointed start offset (see [LogStartState]),
 /// whether retention or a request to delete records moved that offset. No segment is deleted while
-/// a compaction is running.
+/// a compaction is running, so no compaction begins while a segment can be deleted.
 ///
 /// Not thread-safe: used only by the log's writer. A [CompactionTask] runs concurrently on another
 /// thread.
@@ -45,6 +46,7 @@ final class LogCleanupPlanner {
     private final LogWritabilityState lifecycle;
     private final PartitionFiles files;
     private final CompactionCheckpoint compactionFile;
+    private final long maxOffsetMapBytes;
 
     /// The wall-clock time of the first retention check with a trusted clock, or 0. No segment
     /// without timestamps counts as older, because the log may have been opened while the clock was
@@ -54,15 +56,20 @@ final class LogCleanupPlanner {
     private @Nullable CompactionTask runningCompaction;
     private long earliestCompactionMs = Long.MIN_VALUE;
 
+    /// See [CompactionTask#hasRemainder], for the last pass that made progress.
+    private volatile boolean hasRemainder;
+
     LogCleanupPlanner(
             SegmentedLog log,
             LogStartState start,
             LogWritabilityState lifecycle,
-            PartitionFiles files) {
+            PartitionFiles files,
+            long maxOffsetMapBytes) {
         this.log = log;
         this.start = start;
         this.lifecycle = lifecycle;
         this.files = files;
+        this.maxOffsetMapBytes = maxOffsetMapBytes;
         this.compactionFile = log.compactionFile();
     }
 
@@ -133,6 +140,13 @@ final class LogCleanupPlanner {
 
     // Compaction
 
+    /// Returns whether a compacted log has a sealed segment that still needs a flush.
+    boolean isCompactionAwaitingFlush() {
+        return log.config().compaction().isEnabled()
+                && log.segments().dirty().stream()
+                        .anyMatch(segment -> segment.isSealed() && segment.sizeBytes() > 0);
+    }
+
     /// Seals the active segment if it is overdue for compaction, and returns whether it did.
     boolean sealIfOverdue(long nowMs) {
         return sealIf(active -> isOverdue(active, nowMs));
@@ -178,7 +192,7 @@ final class LogCleanupPlanner {
                         compactionFile,
                         new CompactionTask.Parameters(
                                 retained,
-                                config.compaction().offsetMapBytes(),
+                                maxOffsetMapBytes,
                                 log.mergedSegmentBytes(),
                                 config.indexIntervalBytes(),
                                 tombstoneRetentionMs,
@@ -202,7 +216,8 @@ final class LogCleanupPlanner {
         var mayBegin =
                 runningCompaction == null
                         && lifecycle.isWritable()
-                        && nowMs >= earliestCompactionMs;
+                        && nowMs >= earliestCompactionMs
+                        && !canRemoveFirstSegment();
         if (!config.isEnabled() || !mayBegin) {
             return List.of();
         }
@@ -212,9 +227,25 @@ final class LogCleanupPlanner {
             // bring them back.
             return List.of();
         }
+        long stableOffset = producers.stableOffset(limitOffset);
         var segments =
-                compactableSegments(producers.stableOffset(limitOffset), config.minLagMs(), nowMs);
-        var firstDirtyOffset = compactionFile.state().cleanedEndOffset();
+                sealedSegmentsBeyondMinLag(nowMs).stream()
+                        .takeWhile(
+                                segment ->
+                                        !segment.isDirty() && segment.endOffset() <= stableOffset)
+                        .toList();
+        return backlogOf(segments, nowMs).isEmpty() ? List.of() : segments;
+    }
+
+    /// See [PartitionLog#compactionBacklog]. Thread-safe.
+    CompactionBacklog backlog(long nowMs) {
+        return log.config().compaction().isEnabled()
+                ? backlogOf(sealedSegmentsBeyondMinLag(nowMs), nowMs)
+                : CompactionBacklog.NONE;
+    }
+
+    private CompactionBacklog backlogOf(List<LogSegment> segments, long nowMs) {
+        var firstDirtyOffset = compactionFile.cleanedEndOffset();
         var totalBytes = 0L;
         var newBytes = 0L;
         var hasOverdue = false;
@@ -225,8 +256,11 @@ final class LogCleanupPlanner {
                 hasOverdue |= isOverdue(segment, nowMs);
             }
         }
-        // A compaction reads and writes all of these bytes, so it waits until half of them are new.
-        return hasOverdue || (newBytes > 0 && 2 * newBytes >= totalBytes) ? segments : List.of();
+        // A compaction reads all of these bytes, so it waits until half of them are new.
+        boolean isDue = newBytes > 0 && (hasOverdue || hasRemainder || 2 * newBytes >= totalBytes);
+        return isDue
+                ? new CompactionBacklog(newBytes, firstDirtyOffset, segments.getLast().endOffset())
+                : CompactionBacklog.NONE;
     }
 
     /// Whether `max.compaction.lag.ms` has passed since the segment's first append. That time is
@@ -248,15 +282,14 @@ final class LogCleanupPlanner {
         return log.config().priority() != WritePriority.NORMAL;
     }
 
-    /// Returns the leading segments that are sealed, durable, committed and old enough.
-    private List<LogSegment> compactableSegments(long limitOffset, long minLagMs, long nowMs) {
+    /// Returns the leading segments that are sealed and older than `min.compaction.lag.ms`.
+    private List<LogSegment> sealedSegmentsBeyondMinLag(long nowMs) {
+        long minLagMs = log.config().compaction().minLagMs();
         var segments = new ArrayList<LogSegment>();
         for (var segment : log.segments().all()) {
             // An empty segment was left by a full disk, and the next segment reuses its file name.
             if (segment.sizeBytes() == 0
                     || !segment.isSealed()
-                    || segment.isDirty()
-                    || segment.endOffset() > limitOffset
                     || (minLagMs > 0 && nowMs - segment.maxTimestampMs() < minLagMs)) {
                 break;
             }
@@ -288,10 +321,11 @@ final class LogCleanupPlanner {
             runningCompaction = null;
             var failure = run.failure().orElse(null);
             if (run.madeProgress()) {
+                hasRemainder = run.hasRemainder();
                 log.onCompacted(compactionFile.state().cleanedEndOffset());
             } else if (usesReserve() && failure instanceof LogException.DiskFullException) {
                 earliestCompactionMs = run.startedMs() + RESERVE_BACKOFF_MS;
-            } else {
+            } else if (failure != null || !run.wasCancelled()) {
                 earliestCompactionMs = run.startedMs() + COMPACTION_BACKOFF_MS;
             }
             if (failure != null && !lifecycle.isClosed() && !leavesLogUsable(failure)) {

@@ -16,6 +16,8 @@ import dev.weir.log.journal.JournalConfig;
 /// @param maxStepBytes the size of the largest preallocation step
 /// @param maxSegmentHeapBytes the heap for segments (see [SegmentCountLimit]), and the same amount
 ///   again for their indexes (see [dev.weir.log.segment.IndexMemoryLimit])
+/// @param maxOffsetMapBytes the native memory for the keys of a compaction pass, which ends early
+///   if they do not fit
 /// @param journal the sizes of the write-ahead journal
 public record LogDirectoryConfig(
         long maxPreallocatedBytes,
@@ -25,9 +27,13 @@ public record LogDirectoryConfig(
         int initialStepBytes,
         int maxStepBytes,
         long maxSegmentHeapBytes,
+        long maxOffsetMapBytes,
         JournalConfig journal) {
 
     private static final long DEFAULT_SEGMENT_HEAP_BYTES = 16 << 20;
+
+    /// Enough for about 400,000 keys. A pass must have space for all keys of one batch.
+    private static final long DEFAULT_OFFSET_MAP_BYTES = 12 << 20;
 
     /// 1 GiB of preallocated space, 8,192 mappings, 4 GiB of mapped sealed segments, 1,024 open
     /// files, and steps from 64 KiB to 2 MiB. Larger steps cost more than they save (ADR 0012).
@@ -40,6 +46,7 @@ public record LogDirectoryConfig(
                     64 << 10,
                     2 << 20,
                     DEFAULT_SEGMENT_HEAP_BYTES,
+                    DEFAULT_OFFSET_MAP_BYTES,
                     JournalConfig.DEFAULT);
 
     /// Creates the limits of a directory without a journal.
@@ -58,6 +65,7 @@ public record LogDirectoryConfig(
                 initialStepBytes,
                 maxStepBytes,
                 DEFAULT_SEGMENT_HEAP_BYTES,
+                DEFAULT_OFFSET_MAP_BYTES,
                 JournalConfig.DISABLED);
     }
 
@@ -81,7 +89,8 @@ public record LogDirectoryConfig(
     }
 
     /// Returns the limits for each of several directories that share the process-wide limits on
-    /// mappings, open files and heap equally.
+    /// mappings, open files and memory equally. Each gets at least the default
+    /// [#maxOffsetMapBytes].
     public LogDirectoryConfig dividedAmong(int directories) {
         return new LogDirectoryConfig(
                 maxPreallocatedBytes,
@@ -91,6 +100,7 @@ public record LogDirectoryConfig(
                 initialStepBytes,
                 maxStepBytes,
                 maxSegmentHeapBytes / directories,
+                Math.max(DEFAULT_OFFSET_MAP_BYTES, maxOffsetMapBytes / directories),
                 journal);
     }
 
@@ -104,6 +114,7 @@ public record LogDirectoryConfig(
                 initialStepBytes,
                 maxStepBytes,
                 maxSegmentHeapBytes,
+                maxOffsetMapBytes,
                 newJournal);
     }
 
@@ -117,6 +128,7 @@ public record LogDirectoryConfig(
                 initialStepBytes,
                 maxStepBytes,
                 maxSegmentHeapBytes,
+                maxOffsetMapBytes,
                 journal);
     }
 
@@ -129,6 +141,21 @@ public record LogDirectoryConfig(
                 maxOpenFiles,
                 initialStepBytes,
                 maxStepBytes,
+                bytes,
+                maxOffsetMapBytes,
+                journal);
+    }
+
+    /// Returns a copy with a different [#maxOffsetMapBytes].
+    public LogDirectoryConfig withMaxOffsetMapBytes(long bytes) {
+        return new LogDirectoryConfig(
+                maxPreallocatedBytes,
+                maxMappings,
+                maxMappedBytes,
+                maxOpenFiles,
+                initialStepBytes,
+                maxStepBytes,
+                maxSegmentHeapBytes,
                 bytes,
                 journal);
     }

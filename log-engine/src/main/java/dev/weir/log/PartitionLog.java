@@ -2,6 +2,7 @@
 package dev.weir.log;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.compaction.CompactionBacklog;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.compaction.CopiedGap;
 import dev.weir.log.compaction.UncertainAborts;
@@ -81,7 +82,9 @@ public final class PartitionLog implements AutoCloseable {
                 new LogStartState(
                         lifecycle, opening.outcome().logStartOffset(), opening.startProducers());
         this.log = new SegmentedLog(directory, partition, opening, config, lifecycle, startState);
-        this.cleaner = new LogCleanupPlanner(log, startState, lifecycle, files);
+        this.cleaner =
+                new LogCleanupPlanner(
+                        log, startState, lifecycle, files, directory.config().maxOffsetMapBytes());
         this.reader = new LogReader(path, files.context(), log::segments);
         this.scrub = new LogScrubber(files, log::segments, log::aborted);
     }
@@ -480,6 +483,11 @@ public final class PartitionLog implements AutoCloseable {
         return cleaner.isRemovalAwaitingFlush();
     }
 
+    /// Like [#isDeletionAwaitingFlush], for [#beginCompaction].
+    public boolean isCompactionAwaitingFlush() {
+        return cleaner.isCompactionAwaitingFlush();
+    }
+
     /// Seals the active segment if its first append is older than `max.compaction.lag.ms`, so that
     /// it can be compacted although no append rolls it. The next append starts a new segment.
     ///
@@ -497,8 +505,17 @@ public final class PartitionLog implements AutoCloseable {
         return cleaner.sealIf(LogSegment::hasUnusedSpace);
     }
 
-    /// Begins a compaction if the topic is compacted and either half of the compactable bytes are
-    /// dirty or `max.compaction.lag.ms` has passed. Performs no I/O.
+    /// Returns the segments that are due for compaction, including those that something keeps from
+    /// being compacted, such as an open transaction. Thread-safe; does not block.
+    ///
+    /// @param nowMs the wall-clock time
+    public CompactionBacklog compactionBacklog(long nowMs) {
+        return cleaner.backlog(nowMs);
+    }
+
+    /// Begins a compaction if one is due: the topic is compacted, and half of the compactable bytes
+    /// are dirty, `max.compaction.lag.ms` has passed, or the last pass had no space for all keys.
+    /// Performs no I/O.
     ///
     /// @param limitOffset only segments entirely below this offset are compacted; at most the high
     ///   watermark. Compaction also stops before a transaction that has no marker below it.

@@ -16,8 +16,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.LongStream;
 
 /// Tests log compaction on a simulated disk: retained keys, compaction lags, tombstones, concurrent
 /// operations and crashes.
@@ -52,6 +54,79 @@ class LogCompactionTest {
         assertThat(keyed.log.logEndOffset()).isEqualTo(end);
         assertThat(keyed.log.sizeBytes()).isLessThan(sizeBytes / 4);
         assertThat(keyed.compact(5_000)).as("no new records").isEqualTo(-1);
+    }
+
+    @Test
+    void continuesBelowTheDirtyRatioUntilAllKeysAreCompacted() {
+        var limits = LogFixture.BUDGETS.withMaxOffsetMapBytes(1_000);
+        var table =
+                new CompactedLogFixture(
+                        LogFixture.formatted(disk, Path.of("/other")).open(limits, Runnable::run));
+        for (int i = 0; i < 400; i++) {
+            table.put("k" + i % 200, "v" + i);
+        }
+        table.flush();
+        long activeBase = table.log.segments().getLast().baseOffset();
+        assertThat(table.log.compactionBacklog(5_000).endOffset()).isEqualTo(activeBase);
+
+        var removed =
+                LongStream.generate(() -> table.compact(5_000))
+                        .takeWhile(count -> count >= 0)
+                        .limit(100)
+                        .summaryStatistics();
+
+        assertThat(removed.getCount()).as("passes").isBetween(10L, 15L);
+        assertThat(removed.getSum()).isEqualTo(activeBase - 200);
+        assertThat(CompactedLogFixture.materialize(table.log)).isEqualTo(table.expected());
+        for (int i = 0; i < 40; i++) {
+            table.put("k" + i, "new");
+        }
+        table.flush();
+        assertThat(table.log.compactionBacklog(5_000).isEmpty()).as("below the ratio").isTrue();
+        assertThat(table.compact(5_000)).isEqualTo(-1);
+    }
+
+    @Test
+    void writesOnlyTheSegmentsThatChange() {
+        for (int i = 0; i < 200; i++) {
+            keyed.put("k" + (i == 100 ? 50 : i), "v" + i);
+        }
+        keyed.flush();
+        var written = new HashSet<Path>();
+        disk.observe(
+                _ ->
+                        disk.list(fixture.partitionPath()).stream()
+                                .filter(path -> path.toString().endsWith(".cleaned"))
+                                .forEach(written::add));
+
+        assertThat(keyed.compact(5_000)).isOne();
+
+        assertThat(written).as("one segment and its sidecar").hasSize(2);
+        assertThat(CompactedLogFixture.materialize(keyed.log)).isEqualTo(keyed.expected());
+    }
+
+    @Test
+    void passesDoNotPostponeTheDeletionOfSegments() {
+        fill(300, 10, 1);
+        keyed.log.advanceLogStart(50);
+        var checkpoint = keyed.log.beginLogStartCheckpoint().orElseThrow();
+        checkpoint.run();
+        keyed.log.complete(checkpoint);
+        assertThat(keyed.compact(5_000)).isEqualTo(-1);
+
+        assertThat(keyed.log.deleteExpiredSegments()).as("more to delete").isFalse();
+
+        assertThat(keyed.compact(5_000)).isPositive();
+    }
+
+    @Test
+    void backlogExcludesRecordsWithinTheMinLag() {
+        useLags(10_000, CompactionConfig.NO_MAX_LAG);
+        fill(100, 10, 1);
+
+        assertThat(keyed.log.compactionBacklog(10_999).bytes()).isZero();
+        assertThat(keyed.log.compactionBacklog(11_000).bytes())
+                .isEqualTo(keyed.log.sizeBytes() - keyed.log.segments().getLast().sizeBytes());
     }
 
     /// The positions are in the base offset and the leader epoch.
@@ -257,6 +332,8 @@ class LogCompactionTest {
                 .noneMatch(path -> path.toString().contains(".cleaned"));
         var restarted = LogFixture.log(fixture.on(disk.crashed(CrashPolicy.none())).open());
         assertThat(CompactedLogFixture.records(restarted)).isEqualTo(before);
+        keyed.flush();
+        assertThat(keyed.compact(5_000)).as("no backoff").isPositive();
     }
 
     @Test

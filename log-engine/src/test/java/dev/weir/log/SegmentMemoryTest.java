@@ -148,7 +148,7 @@ class SegmentMemoryTest {
                         200,
                         true,
                         RetentionPolicy.FOREVER,
-                        new CompactionConfig(true, 0, 0, 1, 1 << 12));
+                        new CompactionConfig(true, 0, 0, 1));
         var log = open(directory, 0, config);
 
         for (int i = 0; i < 20; i++) {

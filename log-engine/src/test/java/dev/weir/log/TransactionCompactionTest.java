@@ -66,7 +66,7 @@ class TransactionCompactionTest {
 
     @Test
     void passThatEndsEarlyKeepsTheAbortedTransactionsOfTheRest() {
-        var small = new TransactionalReplica(TransactionalReplica.config(256));
+        var small = new TransactionalReplica(TransactionalReplica.CONFIG, 256);
         var expected = new ArrayList<Long>();
         for (int i = 0; i < 30; i++) {
             expected.add(small.put("k" + i));

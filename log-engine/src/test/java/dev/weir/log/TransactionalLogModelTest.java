@@ -38,7 +38,7 @@ class TransactionalLogModelTest {
 
     private final List<Written> history = new ArrayList<>();
     private final TransactionalReplica leader =
-            new TransactionalReplica(TransactionalReplica.config(256));
+            new TransactionalReplica(TransactionalReplica.CONFIG, 256);
     private final List<TransactionalReplica> replicas =
             new ArrayList<>(
                     List.of(leader, new TransactionalReplica(), new TransactionalReplica()));

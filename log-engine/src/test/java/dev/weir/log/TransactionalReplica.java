@@ -27,9 +27,17 @@ import java.util.List;
 public final class TransactionalReplica {
 
     /// Holds about six batches per segment.
-    public static final LogConfig CONFIG = config(1 << 12);
+    public static final LogConfig CONFIG =
+            new LogConfig(
+                    500,
+                    1L << 40,
+                    200,
+                    true,
+                    RetentionPolicy.FOREVER,
+                    new CompactionConfig(true, 0, 0, 1));
 
     private final LogConfig config;
+    private final LogDirectoryConfig limits;
     private long nowMs;
     public SimulatedDisk disk = new SimulatedDisk();
     public LogFixture fixture = LogFixture.formatted(disk, Path.of("/data"));
@@ -37,23 +45,18 @@ public final class TransactionalReplica {
     public PartitionLog log;
 
     public TransactionalReplica() {
-        this(CONFIG);
+        this(CONFIG, 1 << 12);
     }
 
     TransactionalReplica(LogConfig config) {
-        this.config = config;
-        directory = fixture.open();
-        log = PartitionLog.open(directory, LogFixture.PARTITION, config, 0);
+        this(config, 12 << 20);
     }
 
-    static LogConfig config(int offsetMapBytes) {
-        return new LogConfig(
-                500,
-                1L << 40,
-                200,
-                true,
-                RetentionPolicy.FOREVER,
-                new CompactionConfig(true, 0, 0, 1, offsetMapBytes));
+    TransactionalReplica(LogConfig config, int offsetMapBytes) {
+        this.config = config;
+        this.limits = LogFixture.BUDGETS.withMaxOffsetMapBytes(offsetMapBytes);
+        directory = fixture.open(limits, Runnable::run);
+        log = PartitionLog.open(directory, LogFixture.PARTITION, config, 0);
     }
 
     public static ByteBuffer batch(
@@ -165,7 +168,7 @@ public final class TransactionalReplica {
     }
 
     public void open() {
-        directory = fixture.open();
+        directory = fixture.open(limits, Runnable::run);
         log = PartitionLog.open(directory, LogFixture.PARTITION, config, 0);
     }
 

@@ -38,8 +38,7 @@ public final class RecordBatchFilter {
         try (var cursor = RecordCursor.scanning(batch, Integer.MAX_VALUE)) {
             for (int i = 0; i < batch.recordCount(); i++) {
                 cursor.advance();
-                long offset = batch.baseOffset() + cursor.offsetDelta();
-                if (predicate.shouldRetain(offset, cursor.key(), cursor.value() == null)) {
+                if (isRetained(batch, cursor, predicate)) {
                     retained.add(cursor.bytes(), cursor.timestampDelta());
                 }
             }
@@ -49,6 +48,28 @@ public final class RecordBatchFilter {
         }
         var rebuilt = rebuild(batch, retained);
         return rebuilt.limit() > batch.sizeBytes() ? batch.bytes() : rebuilt;
+    }
+
+    /// Returns whether `predicate` accepts every record of a complete batch. Copies no records, and
+    /// stops at the first that it rejects.
+    ///
+    /// @throws RecordFormatException if the records cannot be read
+    public static boolean retainsAll(RecordBatch batch, RecordPredicate predicate) {
+        try (var cursor = RecordCursor.scanning(batch, Integer.MAX_VALUE)) {
+            for (int i = 0; i < batch.recordCount(); i++) {
+                cursor.advance();
+                if (!isRetained(batch, cursor, predicate)) {
+                    return false;
+                }
+            }
+            return true;
+        }
+    }
+
+    private static boolean isRetained(
+            RecordBatch batch, RecordCursor cursor, RecordPredicate predicate) {
+        long offset = batch.baseOffset() + cursor.offsetDelta();
+        return predicate.shouldRetain(offset, cursor.key(), cursor.value() == null);
     }
 
     /// Returns a batch with the offset range of `batch`, but without records and without a

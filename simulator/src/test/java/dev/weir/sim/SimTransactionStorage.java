@@ -67,7 +67,9 @@ final class SimTransactionStorage {
                 LogDirectory.open(
                         disk,
                         path,
-                        SimJournal.configure(DIRECTORY, engine),
+                        SimJournal.configure(
+                                DIRECTORY.withMaxOffsetMapBytes(simulation.plan().offsetMapBytes()),
+                                engine),
                         Runnable::run,
                         engine.random.split()::nextLong);
         highWatermarkFile = OffsetCheckpoint.highWatermarks(directory.disk(), path);
@@ -237,12 +239,11 @@ final class SimTransactionStorage {
         var compaction = CompactionConfig.OFF;
         int segmentBytes = plan.segmentBytes();
         if (id.topicId().equals(TransactionSimulation.CHANGELOG)) {
-            compaction = new CompactionConfig(true, 0, 0, 1_000, plan.offsetMapBytes());
+            compaction = new CompactionConfig(true, 0, 0, 1_000);
         } else if (!id.topicId().equals(TransactionSimulation.EVENTS)) {
             // Tombstones must outlast a replay, which a jump of the clock can interrupt.
             compaction =
-                    new CompactionConfig(
-                            true, 1_000 * HOUR_MS, 0, CompactionConfig.NO_MAX_LAG, 16 << 10);
+                    new CompactionConfig(true, 1_000 * HOUR_MS, 0, CompactionConfig.NO_MAX_LAG);
             segmentBytes = 3 << 10;
         } else if (plan.hasRetention()) {
             retention = new RetentionPolicy(-1, segmentBytes);

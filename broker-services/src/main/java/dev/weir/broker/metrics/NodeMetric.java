@@ -351,6 +351,10 @@ public enum NodeMetric {
             "weir_scrub_corrupt_partitions",
             "gauge",
             "Replicas on this node with known corruption that has not been repaired yet."),
+    COMPACTION_BACKLOG(
+            "weir_compaction_backlog_bytes",
+            "gauge",
+            "Size of the segments in the open logs of this node that are due for compaction."),
     METADATA_OFFSET(
             "weir_metadata_image_offset",
             "gauge",

@@ -132,6 +132,11 @@ public final class CompactionCheckpoint {
         }
     }
 
+    /// Returns the persisted [CompactionState#cleanedEndOffset]. Never blocks.
+    public long cleanedEndOffset() {
+        return state.cleanedEndOffset();
+    }
+
     /// Returns whether there is a valid file. If not, it was either never written or is lost.
     public boolean isStored() {
         return isStored;
@@ -305,12 +310,16 @@ public final class CompactionCheckpoint {
     }
 
     /// Persists a completed pass, unless the log has been truncated since `expectedGeneration`.
-    void recordPass(long expectedGeneration, Pass pass) {
+    ///
+    /// @return whether it was persisted
+    boolean recordPass(long expectedGeneration, Pass pass) {
         lock.lock();
         try {
-            if (expectedGeneration == generation) {
-                write(state.with(pass));
+            if (expectedGeneration != generation) {
+                return false;
             }
+            write(state.with(pass));
+            return true;
         } finally {
             lock.unlock();
         }

@@ -9,28 +9,14 @@ package dev.weir.log.compaction;
 /// @param minLagMs the minimum age of a record before it is compacted (`min.compaction.lag.ms`)
 /// @param maxLagMs the time after its first append at which a segment is sealed and compacted,
 ///   regardless of the dirty ratio (`max.compaction.lag.ms`); [#NO_MAX_LAG] for no limit
-/// @param offsetMapBytes the memory for the keys of one pass, which ends early if they do not fit
 public record CompactionConfig(
-        boolean isEnabled,
-        long deleteRetentionMs,
-        long minLagMs,
-        long maxLagMs,
-        int offsetMapBytes) {
-
-    /// Enough for about 500,000 keys.
-    private static final int DEFAULT_OFFSET_MAP_BYTES = 16 << 20;
+        boolean isEnabled, long deleteRetentionMs, long minLagMs, long maxLagMs) {
 
     /// The value of [#maxLagMs] that sets no deadline.
     public static final long NO_MAX_LAG = Long.MAX_VALUE;
 
     /// Compaction is disabled.
     public static final CompactionConfig OFF = new CompactionConfig(false, 0, 0, NO_MAX_LAG);
-
-    /// Creates settings with the default memory for keys.
-    public CompactionConfig(
-            boolean isEnabled, long deleteRetentionMs, long minLagMs, long maxLagMs) {
-        this(isEnabled, deleteRetentionMs, minLagMs, maxLagMs, DEFAULT_OFFSET_MAP_BYTES);
-    }
 
     /// Rejects negative times and a `maxLagMs` of 0 with an [IllegalArgumentException].
     public CompactionConfig {

@@ -29,7 +29,8 @@ import java.util.function.LongPredicate;
 ///
 /// The first step builds an [OffsetMap] of the latest offset of each key in the dirty part of the
 /// log, until the map is full. The segments up to that point are then rewritten without superseded
-/// records, and adjacent segments are merged up to the segment size.
+/// records, and adjacent segments are merged up to the segment size. A segment that would not
+/// change is only read.
 ///
 /// All segments lie below the last stable offset, so the outcome of every transaction in them is
 /// known. Aborted records supersede nothing and are removed. Committed batches lose their
@@ -43,7 +44,7 @@ public final class CompactionTask implements Runnable {
     ///
     /// @param segments consecutive sealed and durable segments in offset order, already retained;
     ///   the task releases them after each swap, and the rest when it ends
-    /// @param offsetMapBytes the memory for the [OffsetMap]
+    /// @param offsetMapBytes the memory limit of the [OffsetMap]
     /// @param segmentBytes the maximum size of a merged segment
     /// @param indexIntervalBytes the number of bytes between index entries
     /// @param deleteRetentionMs see [CompactionConfig#deleteRetentionMs]
@@ -56,7 +57,7 @@ public final class CompactionTask implements Runnable {
     /// @param throttle receives the number of bytes read, and may block to limit the rate
     public record Parameters(
             List<LogSegment> segments,
-            int offsetMapBytes,
+            long offsetMapBytes,
             int segmentBytes,
             int indexIntervalBytes,
             long deleteRetentionMs,
@@ -92,6 +93,9 @@ public final class CompactionTask implements Runnable {
     /// The leader epoch of the previous batch.
     private int leaderEpoch = -1;
 
+    /// The number of control batches in the segments that have been rewritten or skipped.
+    private int markerCount;
+
     /// The number of leading segments of the pass that have been released.
     private int releasedCount;
 
@@ -123,6 +127,16 @@ public final class CompactionTask implements Runnable {
     /// would not either.
     public boolean madeProgress() {
         return madeProgress;
+    }
+
+    /// Returns whether the pass has left records for the next, because its offset map was full.
+    public boolean hasRemainder() {
+        return madeProgress && scannedEndOffset < parameters.segments().getLast().endOffset();
+    }
+
+    /// Returns whether [#cancel] or a truncation of the log ended the pass.
+    public boolean wasCancelled() {
+        return isCancelled;
     }
 
     /// Returns the wall-clock time at which the pass began.
@@ -172,8 +186,16 @@ public final class CompactionTask implements Runnable {
             failure = e;
         } finally {
             if (pendingSwap == null) {
+                freeOffsetMap();
                 releaseFirst(parameters.segments().size());
             }
+        }
+    }
+
+    private void freeOffsetMap() {
+        if (offsetMap != null) {
+            offsetMap.close();
+            offsetMap = null;
         }
     }
 
@@ -187,7 +209,7 @@ public final class CompactionTask implements Runnable {
     private @Nullable PendingSwap nextSwap() {
         var remaining = groups;
         if (remaining == null) {
-            var map = new OffsetMap(parameters.offsetMapBytes());
+            var map = new OffsetMap(parameters.offsetMapBytes(), dirtyOffsetCount(), files.nonce());
             offsetMap = map;
             buildOffsetMap(map);
             remaining = groupSegments().iterator();
@@ -195,6 +217,9 @@ public final class CompactionTask implements Runnable {
         }
         while (remaining.hasNext() && !isCancelled) {
             var group = remaining.next();
+            if (group.size() == 1 && skipIfUnchanged(group.getFirst())) {
+                continue;
+            }
             var swap = new Swap(files.nonce(), group.stream().map(LogSegment::baseOffset).toList());
             var cleaned = write(group, swap.nonce()).orElse(null);
             if (cleaned == null) {
@@ -217,16 +242,29 @@ public final class CompactionTask implements Runnable {
                     cleaned.discard(files);
                 }
             }
-            return isPlanned ? new PendingSwap(group, cleaned, swap) : null;
+            if (isPlanned) {
+                return new PendingSwap(group, cleaned, swap);
+            }
+            cancel();
         }
         if (!isCancelled && scannedEndOffset > initialState.cleanedEndOffset()) {
-            checkpoint.recordPass(generation, new Pass(scannedEndOffset, parameters.nowMs()));
-            madeProgress = true;
+            var pass = new Pass(scannedEndOffset, parameters.nowMs());
+            madeProgress = checkpoint.recordPass(generation, pass);
+            if (!madeProgress) {
+                cancel();
+            }
         }
         return null;
     }
 
     // Building the offset map
+
+    private long dirtyOffsetCount() {
+        return parameters.segments().stream()
+                .filter(segment -> segment.endOffset() > initialState.cleanedEndOffset())
+                .mapToLong(segment -> segment.endOffset() - segment.baseOffset())
+                .sum();
+    }
 
     private void buildOffsetMap(OffsetMap map) {
         for (var segment : parameters.segments()) {
@@ -267,8 +305,8 @@ public final class CompactionTask implements Runnable {
         if (batch.nextOffset() <= initialState.cleanedEndOffset() || isAborted(batch)) {
             return true;
         }
-        try {
-            for (var records = RecordReader.open(batch); records.hasNext(); ) {
+        try (var records = RecordReader.open(batch)) {
+            while (records.hasNext()) {
                 var record = records.next();
                 if (record.key() != null && !map.put(record.key(), record.offset())) {
                     return false;
@@ -329,6 +367,44 @@ public final class CompactionTask implements Runnable {
         return groups;
     }
 
+    /// Reads a segment up to the first batch that a rewrite may change. If there is none, moves the
+    /// pass beyond the segment and returns `true`. The result is meaningless after a cancellation.
+    private boolean skipIfUnchanged(LogSegment segment) {
+        int epoch = leaderEpoch;
+        int ordinal = markerCount;
+        for (var batches = new SealedSegmentReader(segment); batches.hasNext() && !isCancelled; ) {
+            var batch = batches.next();
+            boolean isUnchanged =
+                    batch.isControl()
+                            ? !markers.isRedundant(ordinal++)
+                                    || isBoundary(batch, epoch, !batches.hasNext())
+                            : !batch.isTransactional() && retainsAll(batch);
+            if (!isUnchanged) {
+                return false;
+            }
+            epoch = batch.leaderEpoch();
+            parameters.throttle().accept(batch.sizeBytes());
+        }
+        leaderEpoch = epoch;
+        markerCount = ordinal;
+        return true;
+    }
+
+    private boolean retainsAll(RecordBatch batch) {
+        try {
+            return RecordBatchFilter.retainsAll(batch, this::shouldRetain);
+        } catch (RecordFormatException _) {
+            // The rewrite must see the batch, in order to keep later tombstones.
+            return false;
+        }
+    }
+
+    /// A boundary batch is kept even if it is empty, so that no segment ends in an offset gap and
+    /// all replicas derive the same start offset for each epoch.
+    private static boolean isBoundary(RecordBatch batch, int previousEpoch, boolean endsSegment) {
+        return endsSegment || batch.leaderEpoch() != previousEpoch;
+    }
+
     /// Compacts a group into one segment. Returns empty if nothing would change or the pass is
     /// cancelled.
     private Optional<CleanedSegment> write(List<LogSegment> group, long nonce) {
@@ -357,13 +433,11 @@ public final class CompactionTask implements Runnable {
     private void write(LogSegment segment, CleanedSegment cleaned, boolean isLast) {
         for (var batches = new SealedSegmentReader(segment); batches.hasNext() && !isCancelled; ) {
             var batch = batches.next();
-            // Keep boundary batches even if they are empty, so that no segment ends in an offset
-            // gap and all replicas derive the same start offset for each epoch.
-            var isBoundary = batch.leaderEpoch() != leaderEpoch || (isLast && !batches.hasNext());
+            var isBoundary = isBoundary(batch, leaderEpoch, isLast && !batches.hasNext());
             leaderEpoch = batch.leaderEpoch();
             if (!batch.isControl()) {
                 writeRecords(batch, cleaned, isBoundary);
-            } else if (markers.isNextRedundant() && !isBoundary) {
+            } else if (markers.isRedundant(markerCount++) && !isBoundary) {
                 changedBatches++;
             } else {
                 cleaned.add(batch);
@@ -415,6 +489,7 @@ public final class CompactionTask implements Runnable {
         }
     }
 
+    /// Raises [#purgeOffset] if it rejects an expired tombstone.
     private boolean shouldRetain(long offset, @Nullable ByteBuffer key, boolean isTombstone) {
         if (key == null || offsetMap == null) {
             return true;

@@ -16,8 +16,8 @@ import java.util.LinkedHashMap;
 /// matter how long the replica was away. The price is that each producer's last marker, and the
 /// last one before each change of outcome, stay in the log.
 ///
-/// The pass presents the log's control batches in offset order twice: first to [#observe], then to
-/// [#isNextRedundant]. Not thread-safe.
+/// The pass first presents the log's control batches to [#observe], in offset order. Not
+/// thread-safe.
 final class RedundantMarkers {
 
     /// Beyond this number, the producer whose marker is oldest is forgotten and that marker stays.
@@ -29,7 +29,6 @@ final class RedundantMarkers {
     private final LinkedHashMap<Long, LastMarker> lastMarkers = new LinkedHashMap<>();
     private final BitSet redundant = new BitSet();
     private int observed;
-    private int checked;
 
     /// Records the next control batch.
     void observe(RecordBatch control) {
@@ -49,8 +48,10 @@ final class RedundantMarkers {
         }
     }
 
-    /// Moves to the next control batch, and returns whether it may be removed.
-    boolean isNextRedundant() {
-        return redundant.get(checked++);
+    /// Returns whether a control batch may be removed.
+    ///
+    /// @param ordinal the number of control batches before it
+    boolean isRedundant(int ordinal) {
+        return redundant.get(ordinal);
     }
 }

@@ -27,7 +27,8 @@ final class SealedSegmentReader {
 
     SealedSegmentReader(LogSegment segment) {
         this.segment = segment;
-        this.window = new BufferedBatchReader(segment.file(), segment.sizeBytes());
+        // Direct memory is freed only by a garbage collection, and a pass opens many readers.
+        this.window = BufferedBatchReader.onHeap(segment.file(), segment.sizeBytes());
     }
 
     boolean hasNext() {

@@ -3,6 +3,7 @@ package dev.weir.log.compaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 import java.nio.ByteBuffer;
@@ -12,13 +13,15 @@ import java.util.Random;
 /// Tests the lookups and the capacity limit of [OffsetMap].
 class OffsetMapTest {
 
+    @AutoClose private OffsetMap offsets;
+
     private static ByteBuffer key(int number) {
         return ByteBuffer.allocate(4).putInt(0, number);
     }
 
     @Test
     void returnsLatestOffsetOfEachKey() {
-        var offsets = new OffsetMap(1 << 16);
+        offsets = new OffsetMap(1L << 50, 1_000, 7);
         var expected = new HashMap<Integer, Long>();
         var random = new Random(3);
         for (long offset = 0; offset < 20_000; offset++) {
@@ -35,7 +38,7 @@ class OffsetMapTest {
 
     @Test
     void fullMapRejectsNewKeysButUpdatesKnownOnes() {
-        var offsets = new OffsetMap(1_000);
+        offsets = new OffsetMap(1_000, Long.MAX_VALUE, 7);
         var count = 0;
         while (offsets.put(key(count), count)) {
             count++;

@@ -6,6 +6,7 @@ import dev.weir.log.DiskHeadroom;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
 import dev.weir.log.PartitionLog;
+import dev.weir.log.compaction.CompactionBacklog;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.producer.ActiveProducer;
 import dev.weir.log.recovery.LogScrubber;
@@ -81,6 +82,7 @@ public final class LocalPartition implements Partition {
     /// The topic's compaction settings according to the newest image.
     private volatile CompactionConfig compaction = CompactionConfig.OFF;
 
+    private final CompactionBacklogMonitor backlogMonitor = new CompactionBacklogMonitor();
     private final RepairSource repairSource;
     private volatile boolean isRefilling;
 
@@ -501,12 +503,25 @@ public final class LocalPartition implements Partition {
         }
     }
 
-    /// Like [#clean], but only if the topic sets `max.compaction.lag.ms` or the log needs space
-    /// from a low disk reserve. Must be called every few seconds.
-    public void checkCompactionLag() {
-        if (compaction.hasMaxLag() || log.isDiskReserveLow()) {
+    /// Like [#clean], but only if a compaction is due, the topic sets `max.compaction.lag.ms`, or
+    /// the log needs space from a low disk reserve. Must be called every few seconds, from one
+    /// thread.
+    public void checkCompaction() {
+        var backlog = compactionBacklog();
+        backlogMonitor.observe(backlog, services.clocks().monotonicMs());
+        if (!backlog.isEmpty() || compaction.hasMaxLag() || log.isDiskReserveLow()) {
             clean();
         }
+    }
+
+    /// See [PartitionLog#compactionBacklog]. Thread-safe.
+    public CompactionBacklog compactionBacklog() {
+        return log.compactionBacklog(services.clocks().wallMs().getAsLong());
+    }
+
+    /// Returns whether the compaction backlog keeps growing or has stalled. Thread-safe.
+    public boolean isCompactionBehind() {
+        return backlogMonitor.isBehind();
     }
 
     /// Asks the followers for their disk space while it limits clients. Refused clients cause no

@@ -92,8 +92,9 @@ final class LogCleanupCoordinator {
     ///
     /// @throws LogException if the log fails
     void resume() {
-        retention.resume();
+        // In this order, because segments can be deleted only once a pass has ended.
         compactor.resume();
+        retention.resume();
     }
 
     /// Cancels running work and prevents new work from starting.

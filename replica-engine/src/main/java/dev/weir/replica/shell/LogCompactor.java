@@ -44,6 +44,10 @@ final class LogCompactor {
     private @Nullable CompactionTask task;
     private boolean isCancelled;
 
+    /// Whether the last pass left records for the next, which then starts at once and is not
+    /// throttled.
+    private boolean hasRemainder;
+
     LogCompactor(
             PartitionLog log,
             CompactionScheduler scheduler,
@@ -79,16 +83,18 @@ final class LogCompactor {
                         mayRemoveTombstones,
                         firstCompleteEpoch,
                         reopenedEpoch,
-                        this::acquireSlot,
-                        new Throttle())
+                        () -> acquireSlot(wallMs),
+                        hasRemainder ? _ -> {} : new Throttle())
                 .ifPresent(this::runStep);
         releaseUnusedSlot();
     }
 
-    private boolean acquireSlot() {
+    private boolean acquireSlot(long wallMs) {
         hasSlot =
                 hasSlot
                         || scheduler.tryAcquire(
+                                log.compactionBacklog(wallMs).bytes(),
+                                log::isDiskReserveLow,
                                 () -> mailbox.accept(new PartitionMailboxMessage.CompactionSlot()));
         state = hasSlot ? State.IDLE : State.QUEUED;
         return hasSlot;
@@ -161,6 +167,10 @@ final class LogCompactor {
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
                 .log("Compaction removed {} records", done.removedRecords());
+        hasRemainder = done.hasRemainder();
+        if (hasRemainder) {
+            mailbox.accept(new PartitionMailboxMessage.Clean());
+        }
     }
 
     /// Ends the pass. If it is abandoned with a segment ready to be swapped in, one more step runs
@@ -189,24 +199,29 @@ final class LogCompactor {
         }
     }
 
-    /// Limits a pass to [#BYTES_PER_SECOND]. Short delays are accumulated until a sleep is
-    /// worthwhile.
-    private static final class Throttle implements IntConsumer {
+    /// Limits a pass to [#BYTES_PER_SECOND] unless the scheduler is congested.
+    private final class Throttle implements IntConsumer {
 
-        /// The maximum read rate of a pass, which reads the log once for keys and once for records.
+        /// The maximum read rate of a pass, which reads parts of the log more than once.
         private static final long BYTES_PER_SECOND = 128L << 20;
 
-        private static final long MIN_PAUSE_NS = 5_000_000;
+        private static final long INTERVAL_BYTES = 1 << 20;
 
-        private long owedNs;
+        private long intervalStartNs = System.nanoTime();
+        private long readBytes;
 
         @Override
         public void accept(int bytes) {
-            owedNs += bytes * 1_000_000_000L / BYTES_PER_SECOND;
-            if (owedNs >= MIN_PAUSE_NS) {
-                LockSupport.parkNanos(owedNs);
-                owedNs = 0;
+            readBytes += bytes;
+            if (readBytes < INTERVAL_BYTES) {
+                return;
             }
+            if (!scheduler.isCongested()) {
+                long elapsedNs = System.nanoTime() - intervalStartNs;
+                LockSupport.parkNanos(readBytes * 1_000_000_000L / BYTES_PER_SECOND - elapsedNs);
+            }
+            intervalStartNs = System.nanoTime();
+            readBytes = 0;
         }
     }
 }

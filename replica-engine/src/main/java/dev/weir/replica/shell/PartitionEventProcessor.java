@@ -473,7 +473,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 replica.reopenedEpoch())) {
             pushStreams.forcePushAll();
         }
-        if (log.isDeletionAwaitingFlush()) {
+        if (log.isDeletionAwaitingFlush() || log.isCompactionAwaitingFlush()) {
             flusher.markNeeded();
         }
         resumeCleanup();

@@ -280,6 +280,11 @@ public final class DataDirectories implements AutoCloseable {
         return directories.stream().map(DataDirectory::scrubber).toList();
     }
 
+    /// Returns the open replicas that are due for compaction, in no order. Does not block.
+    public List<CompactionStatus> dueCompactions() {
+        return directories.stream().flatMap(each -> each.dueCompactions().stream()).toList();
+    }
+
     /// Returns how many times a replica truncated records that it knew to be committed.
     public long committedTruncations() {
         return directories.stream().mapToLong(DataDirectory::committedTruncations).sum();

@@ -84,7 +84,7 @@ public final class DataDirectory implements AutoCloseable {
     private static final long FILE_CHECK_MS = 5_000;
 
     /// One check seals an overdue segment, and the next one compacts it.
-    private static final long COMPACTION_LAG_CHECK_MS = 5_000;
+    private static final long COMPACTION_CHECK_MS = 5_000;
 
     private static final long FOLLOWER_HEADROOM_CHECK_MS = 5_000;
 
@@ -601,6 +601,11 @@ public final class DataDirectory implements AutoCloseable {
         return scrubber;
     }
 
+    /// See [DataDirectories#dueCompactions].
+    List<CompactionStatus> dueCompactions() {
+        return partitions.dueCompactions();
+    }
+
     /// Returns how many times a replica truncated records that it knew to be committed.
     public long committedTruncations() {
         return committedTruncations.sum();
@@ -647,7 +652,7 @@ public final class DataDirectory implements AutoCloseable {
         schedule(REOPEN_MS, "reopening of offline partitions", partitions::reopen);
         schedule(FILE_CHECK_MS, "file check", this::checkFiles);
         schedule(retentionCheckMs, "retention", partitions::clean);
-        schedule(COMPACTION_LAG_CHECK_MS, "compaction lag check", partitions::checkCompactionLag);
+        schedule(COMPACTION_CHECK_MS, "compaction check", partitions::checkCompaction);
         schedule(
                 FOLLOWER_HEADROOM_CHECK_MS,
                 "follower headroom check",

@@ -804,9 +804,27 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         openSomeLazyPartitions();
     }
 
-    /// Seals and compacts segments that are older than their topic's `max.compaction.lag.ms`.
-    void checkCompactionLag() {
-        openPartitions().forEach(LocalPartition::checkCompactionLag);
+    /// See [LocalPartition#checkCompaction].
+    void checkCompaction() {
+        openPartitions().forEach(LocalPartition::checkCompaction);
+    }
+
+    /// See [DataDirectories#dueCompactions].
+    List<CompactionStatus> dueCompactions() {
+        var due = new ArrayList<CompactionStatus>();
+        openPartitions()
+                .forEach(
+                        partition -> {
+                            long bytes = partition.compactionBacklog().bytes();
+                            if (bytes > 0) {
+                                due.add(
+                                        new CompactionStatus(
+                                                partition.id(),
+                                                bytes,
+                                                partition.isCompactionBehind()));
+                            }
+                        });
+        return due;
     }
 
     /// See [LocalPartition#refreshFollowerHeadroom].

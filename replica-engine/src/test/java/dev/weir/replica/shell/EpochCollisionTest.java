@@ -42,7 +42,7 @@ class EpochCollisionTest {
                         4_096,
                         true,
                         RetentionPolicy.FOREVER,
-                        new CompactionConfig(true, 0, 0, CompactionConfig.NO_MAX_LAG, 1 << 16));
+                        new CompactionConfig(true, 0, 0, CompactionConfig.NO_MAX_LAG));
         writeEpoch(batches("common"));
         common = copy(cluster.node(1).disk);
     }

@@ -45,7 +45,7 @@ class RemovedTombstoneTest {
                         4_096,
                         true,
                         RetentionPolicy.FOREVER,
-                        new CompactionConfig(true, 0, 0, CompactionConfig.NO_MAX_LAG, 1 << 16));
+                        new CompactionConfig(true, 0, 0, CompactionConfig.NO_MAX_LAG));
         cluster.elect(1, 1, 2, 3);
         cluster.settle();
         put("gone", "secret");

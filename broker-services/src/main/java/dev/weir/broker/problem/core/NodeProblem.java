@@ -16,6 +16,7 @@ public record NodeProblem(HealthCode code, Severity severity, String message, St
     public boolean mayNameTopics() {
         return code == HealthCode.METADATA_DIVERGED
                 || code == HealthCode.OWNER_AT_DISK_LIMIT
+                || code == HealthCode.COMPACTION_BEHIND
                 || code == HealthCode.OTHER;
     }
 }

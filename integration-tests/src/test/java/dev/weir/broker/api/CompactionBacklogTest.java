@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.api;
+
+import static dev.weir.testkit.Await.await;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.TestCluster;
+import dev.weir.broker.TestNode;
+import dev.weir.client.NewTopic;
+import dev.weir.client.ProducerRecord;
+import dev.weir.client.WeirClient;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CountDownLatch;
+
+class CompactionBacklogTest {
+
+    private static final String METRIC = "weir_compaction_backlog_bytes ";
+
+    @Test
+    void backlogBehindAnOpenTransactionIsReportedAndThenCleared(@TempDir Path directory)
+            throws InterruptedException {
+        var value = new byte[600_000];
+        new Random(1).nextBytes(value);
+        var settings = Map.of("log.retention.check.interval.ms", "3600000");
+        try (var node = TestCluster.singleNode(directory, settings);
+                var client = WeirClient.connect(node.address());
+                var transactions = client.transactions("writer")) {
+            var configs = Map.of("cleanup.policy", "compact", "segment.bytes", "1048576");
+            client.admin().createTopic(new NewTopic("table", 1, 1, configs));
+
+            transactions.run(
+                    transaction -> {
+                        for (int i = 0; i < 4; i++) {
+                            // Batches that are appended together would share a segment.
+                            var stored = new CountDownLatch(1);
+                            transaction.send(
+                                    ProducerRecord.of("table", new byte[1], value),
+                                    (_, _) -> stored.countDown());
+                            stored.await();
+                        }
+                        assertThat(backlogBytes(node)).isBetween(1_800_000.0, 1_801_000.0);
+                    });
+
+            await("compaction").until(() -> backlogBytes(node) == 0);
+        }
+    }
+
+    private static double backlogBytes(TestNode node) {
+        var line =
+                node.node().scrapeMetrics().lines().filter(it -> it.startsWith(METRIC)).findAny();
+        return Double.parseDouble(line.orElseThrow().substring(METRIC.length()));
+    }
+}

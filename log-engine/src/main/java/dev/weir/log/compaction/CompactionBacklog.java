@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.compaction;
+
+/// The sealed segments of a log that are due for compaction and have not been compacted yet.
+///
+/// @param bytes their total size
+/// @param startOffset the first offset that has not been compacted
+/// @param endOffset the end of the last of these segments, exclusive
+public record CompactionBacklog(long bytes, long startOffset, long endOffset) {
+
+    /// No compaction is due.
+    public static final CompactionBacklog NONE = new CompactionBacklog(0, 0, 0);
+
+    /// Returns whether no compaction is due.
+    public boolean isEmpty() {
+        return bytes == 0;
+    }
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.replica.shell;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.log.LogConfig;
+import dev.weir.log.RetentionPolicy;
+import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.replica.core.Acks;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class LogCompactorTest {
+
+    /// More than twice as many as the node's offset map holds.
+    private static final int KEYS = 4_500;
+
+    private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(1);
+
+    @BeforeEach
+    void electLeader() {
+        cluster.logConfig =
+                new LogConfig(
+                        10_000,
+                        1_000_000_000L,
+                        4_096,
+                        true,
+                        RetentionPolicy.FOREVER,
+                        new CompactionConfig(true, 0, 0, CompactionConfig.NO_MAX_LAG));
+        cluster.elect(1, 1);
+    }
+
+    @Test
+    void oneCheckClearsABacklogThatNeedsSeveralPasses() {
+        for (int i = 0; i < KEYS; i++) {
+            put(i);
+            if (i % 50 == 0) {
+                cluster.settle();
+            }
+        }
+        cluster.settle();
+        var partition = cluster.leader().partition;
+        assertThat(partition.compactionBacklog().endOffset()).isGreaterThan(KEYS - 200);
+
+        partition.checkCompaction();
+        cluster.settle();
+
+        assertThat(partition.compactionBacklog().bytes()).isZero();
+    }
+
+    @Test
+    void segmentThatNoAppendFlushesIsCompacted() {
+        put(0);
+        cluster.settle();
+        assertThat(cluster.leader().log.sealToFreeSpace()).isTrue();
+        var partition = cluster.leader().partition;
+        assertThat(partition.compactionBacklog().bytes()).isPositive();
+
+        for (int check = 0; check < 2; check++) {
+            partition.checkCompaction();
+            cluster.settle();
+        }
+
+        assertThat(partition.compactionBacklog().bytes()).isZero();
+    }
+
+    private void put(int key) {
+        cluster.leader()
+                .produce("record-" + key, TestBatches.keyed("key-" + key, "value"), Acks.ALL);
+    }
+}
