@@ -18,8 +18,19 @@ enum GrowthLoad {
     TOPICS(30, 300, 1_900),
     /// Keys that are written twice to one partition, which is then compacted.
     KEYS(3_000_000, 6_000_000, 20_000_000),
-    /// Partitions that are idle for half a minute.
+    /// Keys of a compacted partition that receives 30,000 random updates per second.
+    UPDATES(200_000, 1_000_000, 5_000_000),
+    /// Partitions that are idle for half a minute, without the bystander.
     IDLE(3, 600, 6_000),
+    /// Partitions that are idle when a node other than the controller is killed.
+    FAILOVER(3, 600, 6_000),
+    /// Partitions that are idle when the controller's node is killed.
+    CONTROLLER_FAILOVER(3, 600, 6_000),
+    /// Partitions that share 1,000 records per second when a node other than the controller is
+    /// killed.
+    BUSY_FAILOVER(3, 600, 6_000),
+    /// Partitions of a single node that is killed and started, until one of them accepts a write.
+    RESTART(1, 1_000, 10_000),
     /// Megabytes that a consumer reads from a cold page cache.
     REPLAY(250, 1_000, 4_000);
 
@@ -31,6 +42,26 @@ enum GrowthLoad {
 
     List<Integer> sizes() {
         return sizes;
+    }
+
+    int nodes() {
+        return this == RESTART ? 1 : BenchmarkClusterOptions.NODES;
+    }
+
+    boolean killsNode() {
+        return this == FAILOVER
+                || this == CONTROLLER_FAILOVER
+                || this == BUSY_FAILOVER
+                || this == RESTART;
+    }
+
+    boolean hasBystander() {
+        return this != IDLE && this != RESTART;
+    }
+
+    /// Returns the producer's `batch.size`, which is Kafka's default except for bulk loads.
+    int batchBytes() {
+        return this == KEYS || this == UPDATES || this == REPLAY ? 256 << 10 : 16 << 10;
     }
 
     @Override

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,17 +38,16 @@ import java.util.concurrent.ExecutionException;
             "  benchmarks/compare/run growth --loads topics,idle --heap 2g"
         })
 final class GrowthScenario implements Callable<Integer> {
-    private static final int NODES = BenchmarkClusterOptions.NODES;
+
     private static final String DEFAULT_HEAP = "512m";
 
     private static final BenchmarkMetric TIME = new BenchmarkMetric("seconds", "time s", 1);
     private static final BenchmarkMetric CPU =
-            new BenchmarkMetric("nodesCpuSeconds", "CPU s nodes", 1);
+            new BenchmarkMetric("nodesCpuSeconds", "CPU s nodes", 2);
     private static final BenchmarkMetric P99 =
             new BenchmarkMetric("bystanderP99Ms", "bystander p99 ms", 0);
     private static final BenchmarkMetric MAX =
             new BenchmarkMetric("bystanderMaxMs", "bystander max ms", 0);
-    private static final List<BenchmarkMetric> METRICS = List.of(TIME, CPU, P99, MAX);
 
     @Mixin private CommonBenchmarkOptions common = new CommonBenchmarkOptions();
 
@@ -63,9 +63,15 @@ final class GrowthScenario implements Callable<Integer> {
             paramLabel = "N",
             split = ",",
             description =
-                    "The sizes of each load: partitions for idle, megabytes for replay, and"
-                            + " otherwise a count. Default: three for each load.")
+                    "The sizes of each load: partitions for idle, restart and the failovers, keys"
+                            + " for updates, megabytes for replay, and otherwise a count. Default:"
+                            + " three for each load.")
     private @Nullable List<Integer> sizes;
+
+    @Option(
+            names = "--weir-only",
+            description = "Run only Weir, and report each run without a comparison.")
+    private boolean isWeirOnly;
 
     private final Map<String, String> descriptions = new LinkedHashMap<>();
 
@@ -79,8 +85,12 @@ final class GrowthScenario implements Callable<Integer> {
             var results = new LinkedHashMap<String, Object>();
             for (var load : loads == null ? List.of(GrowthLoad.values()) : loads) {
                 for (int size : sizes == null ? load.sizes() : sizes) {
-                    var result = compare(session, load, size);
                     var title = load + " " + size;
+                    if (isWeirOnly) {
+                        results.put(title, runWeirOnly(session, load, size));
+                        continue;
+                    }
+                    var result = compare(session, load, size);
                     session.print(List.of("", title));
                     session.print(result.table());
                     results.put(title, result.toMap());
@@ -99,24 +109,40 @@ final class GrowthScenario implements Callable<Integer> {
         return 0;
     }
 
+    private Map<String, List<Double>> runWeirOnly(
+            BenchmarkSession session, GrowthLoad load, int size) throws Exception {
+        var runs = new LinkedHashMap<String, List<Double>>();
+        for (int round = 1; round <= common.runs; round++) {
+            var measured = run(session, session.startWeir(load.nodes()), load, size);
+            measured.forEach(
+                    (metric, value) ->
+                            runs.computeIfAbsent(metric.name(), _ -> new ArrayList<>()).add(value));
+        }
+        return runs;
+    }
+
     private ComparisonResult compare(BenchmarkSession session, GrowthLoad load, int size)
             throws Exception {
         Callable<Map<BenchmarkMetric, Double>> weir =
-                () -> run(session, session.startWeir(NODES), load, size);
+                () -> run(session, session.startWeir(load.nodes()), load, size);
         Callable<Map<BenchmarkMetric, Double>> reference =
                 () ->
                         run(
                                 session,
                                 session.startReference(
-                                        NODES, new KafkaBenchmarkOptions(), Optional.empty()),
+                                        load.nodes(),
+                                        new KafkaBenchmarkOptions(),
+                                        Optional.empty()),
                                 load,
                                 size);
+        var first = weir.call();
         var result =
                 new ComparisonResult(
                         WeirSystemUnderTest.NAME,
                         common.baselineBinary == null ? "kafka" : "before",
-                        METRICS);
-        for (int round = 1; round <= common.runs; round++) {
+                        List.copyOf(first.keySet()));
+        result.addPair(first, reference.call());
+        for (int round = 2; round <= common.runs; round++) {
             if (round % 2 == 1) {
                 result.addPair(weir.call(), reference.call());
             } else {
@@ -131,28 +157,26 @@ final class GrowthScenario implements Callable<Integer> {
             BenchmarkSession session, SystemUnderTest system, GrowthLoad load, int size)
             throws Exception {
         descriptions.put(system.name(), system.describe());
-        Map<BenchmarkMetric, Double> measured;
-        try (var generator = new GrowthLoadGenerator(session, system);
-                var bystander = new BystanderProducer(system)) {
-            var work = generator.prepare(load, size);
+        var measured = new LinkedHashMap<BenchmarkMetric, Double>();
+        try (var generator = new GrowthLoadGenerator(session, system, load);
+                var bystander = PacedProducer.bystander(system)) {
+            var work = generator.prepare(size, bystander);
             WaitUtils.settle(common.settleMs);
             double cpuBefore = CpuTime.seconds(system.nodePids());
             long startNs = System.nanoTime();
-            bystander.start();
-            work.run();
-            double seconds = (System.nanoTime() - startNs) / 1e9;
-            double cpuSeconds = CpuTime.seconds(system.nodePids()) - cpuBefore;
-            var latencies = bystander.stop();
-            measured =
-                    Map.of(
-                            TIME,
-                            seconds,
-                            CPU,
-                            cpuSeconds,
-                            P99,
-                            latencies.percentileMs(0.99),
-                            MAX,
-                            latencies.maxMs());
+            if (load.hasBystander()) {
+                bystander.start();
+            }
+            work.run(measured);
+            measured.put(TIME, (System.nanoTime() - startNs) / 1e9);
+            if (!load.killsNode()) {
+                measured.put(CPU, CpuTime.seconds(system.nodePids()) - cpuBefore);
+            }
+            if (load.hasBystander()) {
+                var latencies = bystander.stop();
+                measured.put(P99, latencies.percentileMs(0.99));
+                measured.put(MAX, latencies.maxMs());
+            }
         } catch (ExecutionException e) {
             throw new ComparisonException(
                     "%s %d failed on %s (%s): use smaller --sizes or a larger --heap"
@@ -164,7 +188,7 @@ final class GrowthScenario implements Callable<Integer> {
                 load,
                 size,
                 system.name(),
-                METRICS.stream()
+                measured.keySet().stream()
                         .map(each -> each.label() + " " + each.format(measured.get(each)))
                         .toList());
         session.discard(system);

@@ -108,7 +108,7 @@ final class KafkaBenchmarkCluster {
     ///
     /// @return an action that restarts it
     Runnable kill(int id) {
-        processes.get(id - 1).destroyForcibly();
+        processes.get(id - 1).destroyForcibly().onExit().join();
         return () -> processes.set(id - 1, start(configs.get(id - 1)));
     }
 

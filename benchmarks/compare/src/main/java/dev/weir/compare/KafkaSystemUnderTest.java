@@ -134,8 +134,13 @@ final class KafkaSystemUnderTest implements SystemUnderTest {
     }
 
     @Override
+    public Runnable kill(int node) {
+        return nodes.kill(node);
+    }
+
+    @Override
     public Runnable killLeader(String topic) {
-        var start = nodes.kill(describeTopic(topic).partitions().getFirst().leader().id());
+        var start = kill(describeTopic(topic).partitions().getFirst().leader().id());
         return () -> {
             start.run();
             WaitUtils.until("all replicas of " + topic + " in sync", () -> isInSync(topic, 1));

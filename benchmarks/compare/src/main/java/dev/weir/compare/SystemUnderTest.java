@@ -118,6 +118,11 @@ interface SystemUnderTest {
     /// Returns the bootstrap addresses.
     String bootstrap();
 
+    /// Kills a node and waits until its process has exited.
+    ///
+    /// @return an action that starts the node again, without waiting until it is ready
+    Runnable kill(int node);
+
     /// Kills the leader of a topic's first partition.
     ///
     /// @return an action that restarts the node and waits until all replicas are in sync

@@ -218,11 +218,19 @@ final class WeirSystemUnderTest implements SystemUnderTest {
     }
 
     @Override
+    public Runnable kill(int node) {
+        var process = ProcessHandle.of(pids.get(node)).orElseThrow();
+        process.destroyForcibly();
+        WaitUtils.until("node " + node + " exited", () -> !process.isAlive());
+        return () -> startServer(node);
+    }
+
+    @Override
     public Runnable killLeader(String topic) {
         int leader = describeTopic(topic).get("partitions").get(0).get("leader").asInt();
-        ProcessHandle.of(pids.get(leader)).ifPresent(ProcessHandle::destroyForcibly);
+        var start = kill(leader);
         return () -> {
-            startServer(leader);
+            start.run();
             awaitInSync(topic);
         };
     }
