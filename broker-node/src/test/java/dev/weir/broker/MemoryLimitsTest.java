@@ -128,8 +128,14 @@ class MemoryLimitsTest {
         assertThat(limits.replicaBytes(limits.maxReplicas()))
                 .isEqualTo((long) limits.maxReplicas() * TopicMemory.REPLICA_BYTES)
                 .isLessThan(limits.heapShares().get(Share.PARENT));
-        assertThat(limits.maxReplicas() == 10_000).isEqualTo(heapMib >= 455);
+        assertThat(limits.maxReplicas() >= 10_100).isEqualTo(heapMib >= 455);
         assertThat(limits.maxRequestBytes() == 33 << 20).isEqualTo(heapMib >= 455);
+    }
+
+    /// With `-Xmx2g`, the JVM reports a usable heap of at least 1,820 MiB.
+    @Test
+    void replicaLimitGrowsWithTheHeap() {
+        assertThat(MemoryLimits.of(1_820L << 20, 30).maxReplicas()).isGreaterThan(38_000);
     }
 
     @Test

@@ -4,7 +4,6 @@ package dev.weir.broker.limits;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
-import dev.weir.metadata.controller.core.ControllerSettings;
 import dev.weir.metadata.image.TopicsImage;
 
 import java.util.List;
@@ -20,10 +19,9 @@ public final class TopicMemory {
 
     private TopicMemory() {}
 
-    /// Returns the number of replicas that fit into `bytes`, up to the fixed limit of a broker.
+    /// Returns the number of replicas that fit into `bytes`; at least 1.
     public static int maxReplicas(long bytes) {
-        return Math.clamp(
-                bytes / REPLICA_BYTES, 1, ControllerSettings.DEFAULT.maxReplicasPerBroker());
+        return Math.clamp(bytes / REPLICA_BYTES, 1, Integer.MAX_VALUE);
     }
 
     /// Returns the memory of a node's replicas and the users that own most of them. Other owners

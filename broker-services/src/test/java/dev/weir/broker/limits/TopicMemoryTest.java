@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class TopicMemoryTest {
 
     @ParameterizedTest
-    @CsvSource({"0, 1", "10, 1024", "100, 10000", "65536, 10000"})
+    @CsvSource({"0, 1", "10, 1024", "100, 10240", "1000, 102400"})
     void replicasFitTheirMemory(long memoryMib, int expected) {
         assertThat(TopicMemory.maxReplicas(memoryMib << 20)).isEqualTo(expected);
     }
