@@ -22,7 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 /// clean shutdown and another after `kill -9`, and prints one line per measurement.
 ///
 /// Usage: `ManyPartitionsBenchmark WEIR PARTITIONS`. `PARTITIONS` must be a multiple of 2,000, the
-/// most that one request may create.
+/// size of each topic.
 public final class ManyPartitionsBenchmark {
 
     private static final int TOPIC_PARTITIONS = 2_000;
@@ -40,7 +40,7 @@ public final class ManyPartitionsBenchmark {
                 var client = WeirClient.connect(node.bootstrap())) {
             var server = node.start();
             try {
-                SingleNodeCluster.lines(server).findFirst();
+                var _ = SingleNodeCluster.lines(server).findFirst();
                 fill(client, server, topics);
                 server.destroy();
                 server.waitFor();

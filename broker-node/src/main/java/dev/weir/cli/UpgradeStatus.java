@@ -180,6 +180,8 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
             case FeatureLevelSet.KAFKA_COMPATIBILITY_LEVEL ->
                     "overlapping transactions, mixed groups, the empty group id, and wider"
                             + " configuration ranges";
+            case FeatureLevelSet.GROWTH_LEVEL ->
+                    "topics that are created with more than 5,000 partitions";
             default -> "the features that the changelog lists for it";
         };
     }

@@ -70,7 +70,8 @@ class MetadataArchitectureTest {
     @Test
     void recordsDoNotDependOnHigherLayers() {
         assertDependsOnlyOn(RECORDS, ROOT);
-        assertDependsOnlyOn(CODEC, ROOT, RECORDS, SCHEMA, "com.google.protobuf", "java.nio");
+        assertDependsOnlyOn(
+                CODEC, ROOT, RECORDS, SCHEMA, "com.google.protobuf", "java.io", "java.nio");
     }
 
     @Test

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common;
 
-import java.util.Comparator;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -13,10 +12,6 @@ import java.util.UUID;
 ///   request may name a partition that does not exist; see [#validated].
 public record TopicIdPartition(UUID topicId, int partition)
         implements Comparable<TopicIdPartition> {
-
-    private static final Comparator<TopicIdPartition> ORDER =
-            Comparator.comparing(TopicIdPartition::topicId)
-                    .thenComparingInt(TopicIdPartition::partition);
 
     private static final int UUID_CHARS = 36;
 
@@ -53,7 +48,8 @@ public record TopicIdPartition(UUID topicId, int partition)
 
     @Override
     public int compareTo(TopicIdPartition other) {
-        return ORDER.compare(this, other);
+        int order = topicId.compareTo(other.topicId);
+        return order != 0 ? order : Integer.compare(partition, other.partition);
     }
 
     @Override

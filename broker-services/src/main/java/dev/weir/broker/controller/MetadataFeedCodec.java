@@ -61,10 +61,15 @@ final class MetadataFeedCodec {
         var activation = image.activation();
         var batch =
                 new MetadataBatch(activation.activationId(), activation.lastSeq(), delta.records());
+        var encoded = MetadataBatchCodec.encode(batch);
+        if (encoded.length > MetadataBatch.MAX_BYTES) {
+            // The controller has compressed it too, so the feature level allows this.
+            encoded = MetadataBatchCodec.compress(encoded);
+        }
         return ImageChange.newBuilder()
                 .setOffset(delta.offset())
                 .setTerm(activation.term())
-                .setBatch(UnsafeByteOperations.unsafeWrap(MetadataBatchCodec.encode(batch)))
+                .setBatch(UnsafeByteOperations.unsafeWrap(encoded))
                 .build();
     }
 

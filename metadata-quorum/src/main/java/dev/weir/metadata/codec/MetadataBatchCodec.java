@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.codec;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.ByteString;
 
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.v1.Batch;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Optional;
+import java.util.zip.DeflaterInputStream;
+import java.util.zip.InflaterInputStream;
 
 /// Serializes and deserializes a batch of metadata records, which is the payload of one entry of
 /// the metadata log.
@@ -26,6 +30,27 @@ public final class MetadataBatchCodec {
         return proto.build().toByteArray();
     }
 
+    /// Compresses the records of an encoded batch. Only nodes that support
+    /// [dev.weir.metadata.record.FeatureLevelSet#GROWTH_LEVEL] can decode the result, whose bytes
+    /// depend on the version of zlib.
+    ///
+    /// @param encoded a result of [#encode] of at most [MetadataBatch#MAX_UNCOMPRESSED_BYTES]
+    public static byte[] compress(byte[] encoded) {
+        try {
+            var proto = Batch.parseFrom(encoded);
+            var records = Batch.newBuilder().addAllRecords(proto.getRecordsList()).build();
+            try (var compressed = new DeflaterInputStream(records.toByteString().newInput())) {
+                return proto.toBuilder()
+                        .clearRecords()
+                        .setCompressedRecords(ByteString.readFrom(compressed))
+                        .build()
+                        .toByteArray();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("failed to compress a metadata batch in memory", e);
+        }
+    }
+
     /// Deserializes a batch.
     ///
     /// @throws dev.weir.metadata.UnknownRecordException if a record's type or version is unknown
@@ -40,11 +65,10 @@ public final class MetadataBatchCodec {
                             + MetadataBatch.MAX_BYTES);
         }
         try {
-            var proto = Batch.parseFrom(bytes);
-            if (!proto.getUnknownFields().asMap().isEmpty()) {
-                throw new MalformedMetadataException("a metadata batch has unknown fields");
-            }
-            var records = proto.getRecordsList().stream().map(MetadataRecordCodec::decode).toList();
+            var proto = parse(bytes);
+            var records =
+                    (proto.getCompressedRecords().isEmpty() ? proto : decompress(proto))
+                            .getRecordsList().stream().map(MetadataRecordCodec::decode).toList();
             return new MetadataBatch(
                     proto.getActivationId(),
                     proto.getSeq(),
@@ -52,10 +76,30 @@ public final class MetadataBatchCodec {
                     proto.hasAuthor()
                             ? Optional.of(AuthorCodec.decode(proto.getAuthor()))
                             : Optional.empty());
-        } catch (InvalidProtocolBufferException e) {
+        } catch (IOException e) {
             throw new MalformedMetadataException("a metadata batch is truncated or corrupt", e);
         } catch (IllegalArgumentException e) {
             throw new MalformedMetadataException("invalid metadata batch: " + e.getMessage(), e);
         }
+    }
+
+    private static Batch decompress(Batch proto) throws IOException {
+        try (var in = new InflaterInputStream(proto.getCompressedRecords().newInput())) {
+            var bytes = in.readNBytes(MetadataBatch.MAX_UNCOMPRESSED_BYTES);
+            if (in.read() >= 0 || proto.getRecordsCount() > 0) {
+                throw new MalformedMetadataException(
+                        "a compressed metadata batch exceeds %d bytes or also has uncompressed records"
+                                .formatted(MetadataBatch.MAX_UNCOMPRESSED_BYTES));
+            }
+            return parse(bytes);
+        }
+    }
+
+    private static Batch parse(byte[] bytes) throws IOException {
+        var proto = Batch.parseFrom(bytes);
+        if (!proto.getUnknownFields().asMap().isEmpty()) {
+            throw new MalformedMetadataException("a metadata batch has unknown fields");
+        }
+        return proto;
     }
 }

@@ -64,6 +64,11 @@ public final class TopicNameValidator {
         return INTERNAL.contains(name);
     }
 
+    /// Returns the names of all internal topics, in no particular order.
+    public static Set<String> internalNames() {
+        return INTERNAL;
+    }
+
     private static boolean isAllowed(char c) {
         return (c >= 'a' && c <= 'z')
                 || (c >= 'A' && c <= 'Z')

@@ -31,13 +31,14 @@ import dev.weir.metadata.record.TopicCreated;
 import dev.weir.metadata.record.TopicDeleted;
 
 import org.pcollections.PSortedMap;
-import org.pcollections.PSortedSet;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 import org.pcollections.TreePVector;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -53,10 +54,7 @@ final class ImageBuilder {
 
     private final ClusterImage before;
     private PSortedMap<String, Integer> features;
-    private PSortedMap<UUID, TopicImage> topics;
-    private PSortedMap<String, UUID> topicNames;
-    private int partitionCount;
-    private PSortedSet<TopicIdPartition> reassigning;
+    private final TopicsBuilder topics;
     private PSortedMap<Integer, BrokerState> brokers;
     private long lastRegistrationNumber;
     private PSortedMap<Integer, BrokerMembershipChanged> memberships;
@@ -66,17 +64,14 @@ final class ImageBuilder {
 
     private final TreeSet<UUID> createdTopics = new TreeSet<>();
     private final TreeMap<UUID, String> deletedTopics = new TreeMap<>();
-    private final TreeSet<TopicIdPartition> changedPartitions = new TreeSet<>();
+    private final List<TopicIdPartition> changedPartitions = new ArrayList<>();
     private final TreeSet<Integer> changedBrokers = new TreeSet<>();
     private final TreeSet<ConfigScope> changedConfigs = new TreeSet<>();
 
     ImageBuilder(ClusterImage before) {
         this.before = before;
         features = before.features();
-        topics = before.topics().byId();
-        topicNames = before.topics().idByName();
-        partitionCount = before.topics().partitionCount();
-        reassigning = before.topics().reassigning();
+        topics = new TopicsBuilder(before.topics());
         brokers = before.brokers().byId();
         memberships = before.brokers().memberships();
         lastRegistrationNumber = before.brokers().lastRegistrationNumber();
@@ -126,7 +121,7 @@ final class ImageBuilder {
                 offset,
                 activation,
                 features,
-                new TopicsImage(topics, topicNames, partitionCount, reassigning),
+                topics.build(),
                 new BrokersImage(brokers, lastRegistrationNumber, memberships),
                 new ConfigsImage(configs),
                 security,
@@ -134,12 +129,18 @@ final class ImageBuilder {
     }
 
     ImageDelta delta(long offset, List<MetadataRecord> records) {
+        var partitions = new TreeSet<TopicIdPartition>();
+        for (var partition : changedPartitions) {
+            if (topics.find(partition.topicId()) != null) {
+                partitions.add(partition);
+            }
+        }
         return new ImageDelta(
                 offset,
                 records,
                 Collections.unmodifiableSortedSet(createdTopics),
                 Collections.unmodifiableSortedMap(deletedTopics),
-                Collections.unmodifiableSortedSet(changedPartitions),
+                Collections.unmodifiableSortedSet(partitions),
                 Collections.unmodifiableSortedSet(changedBrokers),
                 Collections.unmodifiableSortedSet(changedConfigs),
                 !features.equals(before.features()));
@@ -152,34 +153,21 @@ final class ImageBuilder {
     }
 
     private void createTopic(TopicCreated created) {
-        check(!topics.containsKey(created.topicId()), "the topic id is already in use", created);
-        check(!topicNames.containsKey(created.name()), "the topic name is already in use", created);
-        topics =
-                topics.plus(
-                        created.topicId(),
-                        new TopicImage(
-                                created.topicId(),
-                                created.name(),
-                                TreePVector.empty(),
-                                created.owner()));
-        topicNames = topicNames.plus(created.name(), created.topicId());
+        check(topics.find(created.topicId()) == null, "the topic id is already in use", created);
+        check(!topics.hasName(created.name()), "the topic name is already in use", created);
+        topics.add(
+                new TopicImage(
+                        created.topicId(), created.name(), TreePVector.empty(), created.owner()));
         createdTopics.add(created.topicId());
     }
 
     private void deleteTopic(UUID topicId) {
         var topic = topic(topicId, new TopicDeleted(topicId));
-        topics = topics.minus(topicId);
-        topicNames = topicNames.minus(topic.name());
-        partitionCount -= topic.partitions().size();
-        reassigning =
-                reassigning.minusAll(
-                        reassigning.subSet(
-                                new TopicIdPartition(topicId, 0),
-                                new TopicIdPartition(topicId, Integer.MAX_VALUE)));
         var scope = new ConfigScope.Topic(topicId);
+        topics.replaceConfigs(topic, configsOf(scope), Map.of());
+        topics.remove(topic);
         configs = configs.minus(scope);
         changedConfigs.remove(scope);
-        changedPartitions.removeIf(partition -> partition.topicId().equals(topicId));
         if (!createdTopics.remove(topicId)) {
             deletedTopics.put(topicId, topic.name());
         }
@@ -191,11 +179,8 @@ final class ImageBuilder {
                 topic.partitions().size() == created.partition(),
                 "the partition index is out of sequence",
                 created);
-        var partitions = topic.partitions().plus(created.state());
-        topics = topics.plus(topic.topicId(), topic.withPartitions(partitions));
-        partitionCount++;
-        onPartitionChanged(
-                new TopicIdPartition(created.topicId(), created.partition()), created.state());
+        topics.appendPartition(topic, created.state());
+        changedPartitions.add(new TopicIdPartition(created.topicId(), created.partition()));
     }
 
     private void changePartition(PartitionChanged changed) {
@@ -259,16 +244,8 @@ final class ImageBuilder {
     }
 
     private void putPartition(TopicIdPartition partition, PartitionState state) {
-        var topic = topic(partition.topicId(), partition);
-        var partitions = topic.partitions().with(partition.partition(), state);
-        topics = topics.plus(topic.topicId(), topic.withPartitions(partitions));
-        onPartitionChanged(partition, state);
-    }
-
-    private void onPartitionChanged(TopicIdPartition partition, PartitionState state) {
+        topics.replacePartition(topic(partition.topicId(), partition), partition, state);
         changedPartitions.add(partition);
-        reassigning =
-                state.isReassigning() ? reassigning.plus(partition) : reassigning.minus(partition);
     }
 
     private PSortedMap<String, String> configsOf(ConfigScope scope) {
@@ -278,7 +255,8 @@ final class ImageBuilder {
 
     private void putConfigs(ConfigScope scope, PSortedMap<String, String> values) {
         if (scope instanceof ConfigScope.Topic(var topicId)) {
-            check(topics.containsKey(topicId), "configuration of an unknown topic", scope);
+            check(topics.find(topicId) != null, "configuration of an unknown topic", scope);
+            topics.replaceConfigs(topic(topicId, scope), configsOf(scope), values);
         }
         configs = values.isEmpty() ? configs.minus(scope) : configs.plus(scope, values);
         changedConfigs.add(scope);
@@ -368,7 +346,7 @@ final class ImageBuilder {
     }
 
     private TopicImage topic(UUID topicId, Object record) {
-        var topic = topics.get(topicId);
+        var topic = topics.find(topicId);
         if (topic == null) {
             throw contradiction("unknown topic", record);
         }

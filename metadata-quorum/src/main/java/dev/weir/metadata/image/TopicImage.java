@@ -28,4 +28,15 @@ public record TopicImage(
         }
         return count;
     }
+
+    /// Returns the owner whose share this topic uses. All topics that no user has created share
+    /// that of [ResourceOwner#UNKNOWN].
+    public ResourceOwner payer() {
+        return payerFor(owner);
+    }
+
+    /// Returns the [#payer] of a topic with this owner.
+    public static ResourceOwner payerFor(ResourceOwner owner) {
+        return owner.kind() == ResourceOwner.Kind.USER ? owner : ResourceOwner.UNKNOWN;
+    }
 }

@@ -45,8 +45,12 @@ public record FeatureLevelSet(String feature, int level) implements MetadataReco
     /// participants. It adds no type of metadata record.
     public static final int KAFKA_COMPATIBILITY_LEVEL = 8;
 
+    /// The level from which a metadata batch may be compressed, so that an atomic change can exceed
+    /// [MetadataBatch#MAX_BYTES]. It adds no type of metadata record.
+    public static final int GROWTH_LEVEL = 9;
+
     /// The highest level that this build supports, and the level of a new cluster.
-    public static final int MAX_WEIR_VERSION_LEVEL = KAFKA_COMPATIBILITY_LEVEL;
+    public static final int MAX_WEIR_VERSION_LEVEL = GROWTH_LEVEL;
 
     public FeatureLevelSet {
         ArgumentChecks.notEmpty(feature, "feature");

@@ -28,6 +28,9 @@ public record MetadataBatch(
     /// entry.
     public static final int MAX_BYTES = 512 * 1024;
 
+    /// The maximum size of the records of a compressed batch after decompression, inclusive.
+    public static final int MAX_UNCOMPRESSED_BYTES = 16 << 20;
+
     /// Rejects an empty batch, and a [ControllerActivated] that is not the only record at sequence
     /// number 0.
     public MetadataBatch {

@@ -76,9 +76,11 @@ public record PartitionState(
                             + " with the target "
                             + targetReplicas);
         }
-        isr = ArgumentChecks.distinct(isr, "isr");
+        // Equal values are shared, because every node keeps the state of every partition.
+        isr = isr.equals(replicas) ? replicas : ArgumentChecks.distinct(isr, "isr");
         elr = ArgumentChecks.distinct(elr, "elr");
-        tornTails = elr.stream().filter(tornTails::contains).toList();
+        tornTails =
+                tornTails.isEmpty() ? List.of() : elr.stream().filter(tornTails::contains).toList();
         recovering = ArgumentChecks.distinct(recovering, "recovering");
         ArgumentChecks.atLeast(0, leaderEpoch, "leaderEpoch");
         ArgumentChecks.atLeast(0, partitionEpoch, "partitionEpoch");
@@ -95,10 +97,13 @@ public record PartitionState(
                             + replicas.size()
                             + " replicas");
         }
-        var members = new ArrayList<>(isr);
-        members.addAll(elr);
-        members.addAll(recovering);
-        ArgumentChecks.distinct(members, "isr, elr and recovering together");
+        var members = isr;
+        if (!elr.isEmpty() || !recovering.isEmpty()) {
+            members = new ArrayList<>(isr);
+            members.addAll(elr);
+            members.addAll(recovering);
+            ArgumentChecks.distinct(members, "isr, elr and recovering together");
+        }
         if (!replicas.containsAll(members)) {
             throw new IllegalArgumentException(
                     "the members " + members + " are not all among the replicas " + replicas);
@@ -154,6 +159,11 @@ public record PartitionState(
     /// acknowledged such a loss.
     public boolean hasUnacknowledgedLoss() {
         return uncleanEpoch > acknowledgedUncleanEpoch;
+    }
+
+    /// Returns whether the partition has no leader, or has candidates for leader outside the ISR.
+    public boolean isDegraded() {
+        return leader.isEmpty() || !elr.isEmpty() || !recovering.isEmpty();
     }
 
     /// Returns whether a reassignment is queued or running.

@@ -16,6 +16,8 @@ import dev.weir.metadata.v1.Envelope;
 
 import org.junit.jupiter.api.Test;
 
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -24,6 +26,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Stream;
+import java.util.zip.DeflaterInputStream;
 
 /// Checks the encoding of metadata records against golden bytes, and that malformed batches are
 /// rejected.
@@ -131,6 +134,40 @@ class MetadataBatchFormatTest {
             } catch (MalformedMetadataException e) {
                 assertThat(e).hasMessageNotContaining("null");
             }
+        }
+    }
+
+    @Test
+    void compressedRecordsAreAZlibStreamOfABatch() throws IOException {
+        var plain = Batch.parseFrom(MetadataBatchCodec.encode(EVERYTHING));
+        var records = Batch.newBuilder().addAllRecords(plain.getRecordsList()).build();
+        var stored =
+                plain.toBuilder()
+                        .clearRecords()
+                        .setCompressedRecords(deflate(records.toByteArray()))
+                        .build()
+                        .toByteArray();
+
+        assertThat(MetadataBatchCodec.decode(stored)).isEqualTo(EVERYTHING);
+        assertThat(MetadataBatchCodec.compress(plain.toByteArray())).isEqualTo(stored);
+    }
+
+    @Test
+    void rejectsBatchThatExpandsBeyondTheLimit() throws IOException {
+        var stored =
+                Batch.newBuilder()
+                        .setCompressedRecords(
+                                deflate(new byte[MetadataBatch.MAX_UNCOMPRESSED_BYTES + 1]))
+                        .build();
+
+        assertThatThrownBy(() -> MetadataBatchCodec.decode(stored.toByteArray()))
+                .isInstanceOf(MalformedMetadataException.class)
+                .hasMessageContaining("exceeds");
+    }
+
+    private static ByteString deflate(byte[] bytes) throws IOException {
+        try (var in = new DeflaterInputStream(new ByteArrayInputStream(bytes))) {
+            return ByteString.readFrom(in);
         }
     }
 

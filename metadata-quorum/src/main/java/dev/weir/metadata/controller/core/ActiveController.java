@@ -96,6 +96,10 @@ public final class ActiveController {
     /// work for all nodes.
     static final int MAX_PROPOSALS_BEFORE_SHARING = 16;
 
+    /// Leaves a margin, because voters compress a batch again for observers, and their version of
+    /// zlib may differ.
+    private static final int MAX_COMPRESSED_BYTES = MetadataBatch.MAX_BYTES / 4 * 3;
+
     private final ControllerSettings settings;
     private final ConfigValidator configValidator;
     private final Supplier<UUID> timelineIds;
@@ -550,7 +554,7 @@ public final class ActiveController {
             }
             case ControllerDecision.Accept(var records, var result) -> {
                 var batch = pending.nextBatch(records, received.command().requestedBy());
-                var encoded = MetadataBatchCodec.encode(batch);
+                var encoded = encode(batch, received.command(), context.image());
                 if (encoded.length > MetadataBatch.MAX_BYTES) {
                     proposeInParts(received, records, result, term, pending, effects);
                 } else {
@@ -563,6 +567,21 @@ public final class ActiveController {
                 }
             }
         }
+    }
+
+    /// Encodes the batch of a command. If it is too large and must be atomic, it is compressed,
+    /// provided that this makes it fit.
+    private static byte[] encode(
+            MetadataBatch batch, ControllerCommand command, ClusterImage image) {
+        var encoded = MetadataBatchCodec.encode(batch);
+        if (encoded.length <= MetadataBatch.MAX_BYTES
+                || encoded.length > MetadataBatch.MAX_UNCOMPRESSED_BYTES
+                || DecisionSplitter.isDivisible(command)
+                || image.featureLevel() < FeatureLevelSet.GROWTH_LEVEL) {
+            return encoded;
+        }
+        var compressed = MetadataBatchCodec.compress(encoded);
+        return compressed.length <= MAX_COMPRESSED_BYTES ? compressed : encoded;
     }
 
     /// Proposes the records of a command that do not fit one batch, or rejects the command if it
@@ -580,8 +599,16 @@ public final class ActiveController {
             var rejection =
                     new CommandRejection(
                             Code.LIMIT_EXCEEDED,
-                            "the change needs %d metadata records, which exceed the %d KiB of a batch; create fewer partitions at a time, or change the configuration topic by topic"
-                                    .formatted(records.size(), MetadataBatch.MAX_BYTES >> 10));
+                            "the change needs %d metadata records, which exceed the %d KiB of a batch; create fewer partitions at a time, or change the configuration topic by topic%s"
+                                    .formatted(
+                                            records.size(),
+                                            MetadataBatch.MAX_BYTES >> 10,
+                                            FeatureGate.require(
+                                                            pending.image(),
+                                                            FeatureLevelSet.GROWTH_LEVEL,
+                                                            ". A larger change")
+                                                    .map(CommandRejection::message)
+                                                    .orElse("")));
             reply(id, new PendingProposals.DeferredReply.Reject(id, rejection), pending, effects);
             return;
         }
@@ -688,9 +715,18 @@ public final class ActiveController {
             pending.propose(batch, encoded.length, replies);
             effects.add(new Propose(term, batch, encoded));
         } else if (records.size() > 1) {
-            int half = records.size() / 2;
-            propose(records.subList(0, half), author, List.of(), term, pending, effects);
-            propose(records.subList(half, records.size()), author, replies, term, pending, effects);
+            int partSize =
+                    Math.ceilDiv(records.size(), encoded.length / MetadataBatch.MAX_BYTES + 1);
+            for (int from = 0; from < records.size(); from += partSize) {
+                int to = Math.min(records.size(), from + partSize);
+                propose(
+                        records.subList(from, to),
+                        author,
+                        to == records.size() ? replies : List.of(),
+                        term,
+                        pending,
+                        effects);
+            }
         } else {
             throw new IllegalStateException(
                     "a record of " + encoded.length + " bytes does not fit a metadata batch");

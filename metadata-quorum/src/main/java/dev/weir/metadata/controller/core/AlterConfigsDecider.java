@@ -20,6 +20,7 @@ import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -180,18 +181,17 @@ final class AlterConfigsDecider {
                 });
         if (!records.isEmpty()) {
             var after = context.image().with(records);
-            context.image().topics().all().stream()
-                    .filter(topic -> isAffected(scope, topic))
+            affectedTopics(scope, context.image())
                     .forEach(topic -> addPartitionChanges(topic, context.image(), after, records));
         }
         return records;
     }
 
-    private static boolean isAffected(ConfigScope scope, TopicImage topic) {
+    private static Collection<TopicImage> affectedTopics(ConfigScope scope, ClusterImage image) {
         return switch (scope) {
-            case ConfigScope.Cluster _ -> true;
-            case ConfigScope.Topic(var topicId) -> topic.topicId().equals(topicId);
-            case ConfigScope.Broker _, ConfigScope.Group _ -> false;
+            case ConfigScope.Cluster _ -> image.topics().all();
+            case ConfigScope.Topic(var topicId) -> image.topics().topic(topicId).stream().toList();
+            case ConfigScope.Broker _, ConfigScope.Group _ -> List.of();
         };
     }
 
@@ -203,6 +203,13 @@ final class AlterConfigsDecider {
         var topicId = topic.topicId();
         var wasFsync = TopicReplicationConfig.isFsync(before.configs(), topicId);
         var isFsync = TopicReplicationConfig.isFsync(after.configs(), topicId);
+        var minKey = ConfigKeys.MIN_INSYNC_REPLICAS.name();
+        if (wasFsync == isFsync
+                && before.configs()
+                        .resolve(topicId, minKey)
+                        .equals(after.configs().resolve(topicId, minKey))) {
+            return;
+        }
         for (var partition = 0; partition < topic.partitions().size(); partition++) {
             var state = topic.partitions().get(partition);
             var rf = state.replicationFactor();

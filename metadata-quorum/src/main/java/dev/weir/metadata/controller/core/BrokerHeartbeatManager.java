@@ -63,9 +63,8 @@ final class BrokerHeartbeatManager {
         private long deadlineMs;
         private long metadataOffset;
 
-        /// Whether the deadline includes the extension for the broker's replicas. Counting them
-        /// visits every partition, so it is done only once a heartbeat is overdue. The broker's
-        /// last report is then out of date.
+        /// Whether the deadline includes the extension for the broker's replicas. It is added once
+        /// a heartbeat is overdue. The broker's last report is then out of date.
         private boolean isExtended;
 
         /// Whether the broker's oldest work has waited longer than the session timeout, and far
@@ -271,8 +270,7 @@ final class BrokerHeartbeatManager {
     }
 
     private static long replicaExtensionMs(int nodeId, TopicsImage topics) {
-        long replicas =
-                topics.all().stream().mapToLong(topic -> topic.replicaCountOn(nodeId)).sum();
+        long replicas = topics.counts().replicas().of(nodeId);
         return Math.clamp(replicas - REPLICAS_WITHOUT_EXTENSION, 0, MAX_REPLICA_EXTENSION_MS);
     }
 

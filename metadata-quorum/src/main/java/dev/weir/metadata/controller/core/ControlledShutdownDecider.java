@@ -32,11 +32,7 @@ final class ControlledShutdownDecider {
         records.addAll(
                 ControllerMaintenance.reconcilePartitions(
                         stopping, ControllerMaintenance.MAX_RECORDS));
-        var remaining =
-                context.image().with(records).topics().all().stream()
-                        .flatMap(topic -> topic.partitions().stream())
-                        .filter(partition -> partition.isLedBy(nodeId))
-                        .count();
+        var remaining = context.image().with(records).topics().counts().leaders().of(nodeId);
         return ControllerDecision.accept(
                 records, new CommandResult.ShutdownProgress((int) remaining));
     }

@@ -131,8 +131,7 @@ final class ControllerMaintenance {
                 if (records.size() < max
                         && state.replicas().contains(nodeId)
                         && !directories.contains(state.directoryOf(nodeId))) {
-                    var directory = placer.leastUsedDirectory(broker);
-                    placer.count(state.withDirectory(nodeId, directory));
+                    var directory = placer.assignDirectory(broker);
                     records.add(
                             new ReplicaDirectoryChanged(
                                     topic.topicId(), partition, nodeId, directory));

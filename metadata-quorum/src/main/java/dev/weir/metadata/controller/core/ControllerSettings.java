@@ -30,5 +30,5 @@ public record ControllerSettings(
 
     /// The production defaults.
     public static final ControllerSettings DEFAULT =
-            new ControllerSettings(2_000, 250, 50, 512, 16 << 20, 1_024, 1, 2_000, 10_000, true);
+            new ControllerSettings(2_000, 250, 50, 512, 16 << 20, 1_024, 1, 100_000, 10_000, true);
 }

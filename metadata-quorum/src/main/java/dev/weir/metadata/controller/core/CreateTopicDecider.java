@@ -167,6 +167,11 @@ final class CreateTopicDecider {
         var states = new ArrayList<PartitionState>();
         for (var partition = 0; partition < partitions; partition++) {
             states.add(placer.place(replicationFactor));
+            // Stop early, because the states of a topic far above the limit might not fit the heap.
+            if (states.size() % 1_000 == 0
+                    && placer.maxReplicasPerBroker() > settings.maxReplicasPerBroker()) {
+                break;
+            }
         }
         return placer.maxReplicasPerBroker() > settings.maxReplicasPerBroker() ? List.of() : states;
     }

@@ -33,7 +33,7 @@ final class DecisionSplitter {
 
     /// A new topic must have all its partitions, and the partition changes that accompany a
     /// configuration change are valid only together with it.
-    private static boolean isDivisible(ControllerCommand command) {
+    static boolean isDivisible(ControllerCommand command) {
         if (command instanceof ControllerCommand.Attributed(var wrapped, _)) {
             return isDivisible(wrapped);
         }

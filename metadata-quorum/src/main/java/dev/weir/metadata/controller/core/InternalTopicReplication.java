@@ -13,6 +13,7 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 
 /// Raises the replication factor of internal topics to three once three brokers are active.
@@ -39,8 +40,9 @@ final class InternalTopicReplication {
         if (!shrunk.isEmpty() || active.size() < INTERNAL_REPLICATION_FACTOR) {
             return shrunk;
         }
-        return image.topics().all().stream()
-                .filter(topic -> TopicNameValidator.isInternal(topic.name()))
+        return TopicNameValidator.internalNames().stream()
+                .flatMap(name -> image.topics().topic(name).stream())
+                .sorted(Comparator.comparing(TopicImage::topicId))
                 .filter(
                         topic ->
                                 topic.partitions().stream()

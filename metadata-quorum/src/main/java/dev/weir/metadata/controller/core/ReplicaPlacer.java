@@ -3,15 +3,16 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicCounts;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
 
 /// Assigns the replicas of new partitions to brokers, spreading them across racks and balancing the
@@ -29,15 +30,50 @@ import java.util.UUID;
 /// ties go to the lower node id.
 final class ReplicaPlacer {
 
-    private final List<BrokerState> brokers;
-    private final TreeMap<Integer, Integer> replicas = new TreeMap<>();
-    private final TreeMap<Integer, Integer> leaderships = new TreeMap<>();
-    private final TreeMap<UUID, Integer> directoryReplicas = new TreeMap<>();
+    /// The load of one usable broker, including the replicas placed so far.
+    private static final class Load {
+        final BrokerState broker;
+        final String rack;
+        long replicas;
+        long leaderships;
 
-    /// The counts for the topic being placed only.
-    private final TreeMap<Integer, Integer> topicReplicas = new TreeMap<>();
+        /// The counts for the topic being placed only.
+        int topicReplicas;
 
-    private final TreeMap<Integer, Integer> topicLeaderships = new TreeMap<>();
+        int topicLeaderships;
+
+        Load(BrokerState broker, TopicCounts counts) {
+            this.broker = broker;
+            rack = rackOf(broker);
+            replicas = counts.replicas().of(broker.nodeId());
+            leaderships = counts.preferredLeaders().of(broker.nodeId());
+        }
+
+        int compareAsLeader(Load other) {
+            int order = Integer.compare(topicLeaderships, other.topicLeaderships);
+            order = order != 0 ? order : Long.compare(leaderships, other.leaderships);
+            return order != 0 ? order : compareReplicas(other);
+        }
+
+        int compareAsFollower(Load other) {
+            int order = compareReplicas(other);
+            return order != 0 ? order : Long.compare(leaderships, other.leaderships);
+        }
+
+        int compareReplicas(Load other) {
+            int order = Integer.compare(topicReplicas, other.topicReplicas);
+            return order != 0 ? order : Long.compare(replicas, other.replicas);
+        }
+    }
+
+    private final TopicCounts counts;
+
+    /// The usable brokers by node id. The two lists are in the same order.
+    private final TreeMap<Integer, Load> brokers = new TreeMap<>();
+
+    private final List<Load> active = new ArrayList<>();
+    private final List<Load> inactive = new ArrayList<>();
+    private final TreeMap<UUID, Integer> placedByDirectory = new TreeMap<>();
 
     /// Creates a placer for a new topic.
     ReplicaPlacer(ClusterImage image, List<BrokerState> usableBrokers) {
@@ -49,11 +85,12 @@ final class ReplicaPlacer {
     /// @param existing the topic's current partitions, which are also in `image`
     ReplicaPlacer(
             ClusterImage image, List<BrokerState> usableBrokers, List<PartitionState> existing) {
-        brokers = usableBrokers;
-        for (var topic : image.topics().all()) {
-            topic.partitions().forEach(this::count);
+        counts = image.topics().counts();
+        usableBrokers.forEach(broker -> brokers.put(broker.nodeId(), new Load(broker, counts)));
+        for (var load : brokers.values()) {
+            (DecisionContext.isActive(load.broker) ? active : inactive).add(load);
         }
-        existing.forEach(partition -> count(partition, topicReplicas, topicLeaderships));
+        existing.forEach(partition -> count(partition, 0));
     }
 
     /// Places one partition and returns its initial state. At least one broker must be active.
@@ -68,38 +105,38 @@ final class ReplicaPlacer {
                             + brokers.size()
                             + " brokers");
         }
-        var active = brokers.stream().filter(DecisionContext::isActive).toList();
-        var chosen = choose(active, Math.min(replicationFactor, active.size()));
-        brokers.stream()
-                .filter(broker -> !DecisionContext.isActive(broker))
-                .sorted(leastLoaded(topicReplicas, replicas))
-                .limit(replicationFactor - chosen.size())
-                .forEach(chosen::add);
+        var leader = Collections.min(active, Load::compareAsLeader).broker;
+        var chosen =
+                addFollowers(List.of(leader), active, Math.min(replicationFactor, active.size()));
+        if (chosen.size() < replicationFactor) {
+            inactive.stream()
+                    .sorted(Load::compareReplicas)
+                    .limit(replicationFactor - chosen.size())
+                    .forEach(load -> chosen.add(load.broker));
+        }
         return placeOn(chosen);
     }
 
     /// Places one partition on the given brokers and returns its initial state. The active brokers
     /// form the ISR and the first of them leads, so there must be one.
     PartitionState placeOn(List<BrokerState> chosen) {
-        var isr =
-                chosen.stream().filter(DecisionContext::isActive).map(BrokerState::nodeId).toList();
+        var nodes = new ArrayList<Integer>();
+        var directories = new ArrayList<UUID>();
+        var isr = new ArrayList<Integer>();
+        for (var broker : chosen) {
+            nodes.add(broker.nodeId());
+            directories.add(assignDirectory(broker));
+            if (DecisionContext.isActive(broker)) {
+                isr.add(broker.nodeId());
+            }
+        }
         var state =
-                PartitionState.builder(
-                                chosen.stream().map(BrokerState::nodeId).toList(),
-                                chosen.stream().map(this::leastUsedDirectory).toList())
+                PartitionState.builder(nodes, directories)
                         .isr(isr)
                         .leader(OptionalInt.of(isr.getFirst()))
                         .build();
-        count(state);
-        count(state, topicReplicas, topicLeaderships);
+        count(state, 1);
         return state;
-    }
-
-    /// Returns a mutable list of `count` brokers, the leader first.
-    private List<BrokerState> choose(List<BrokerState> from, int count) {
-        var candidates = new ArrayList<>(from);
-        candidates.sort(leastLoaded(topicLeaderships, leaderships, topicReplicas, replicas));
-        return addFollowers(List.of(candidates.getFirst()), from, count);
     }
 
     /// Returns the node ids of `existing`, followed by those of further brokers, and counts the
@@ -108,85 +145,86 @@ final class ReplicaPlacer {
     /// @param replicationFactor the length of the result; there must be enough usable brokers
     List<Integer> extend(List<BrokerState> existing, int replicationFactor) {
         var nodes =
-                addFollowers(existing, brokers, replicationFactor).stream()
+                addFollowers(existing, brokers.values(), replicationFactor).stream()
                         .map(BrokerState::nodeId)
                         .toList();
         for (var node : nodes.subList(existing.size(), nodes.size())) {
-            replicas.merge(node, 1, Integer::sum);
-            topicReplicas.merge(node, 1, Integer::sum);
+            var load = Objects.requireNonNull(brokers.get(node));
+            load.replicas++;
+            load.topicReplicas++;
         }
         return nodes;
     }
 
     /// Returns a mutable list of `count` brokers that starts with `first`.
-    private List<BrokerState> addFollowers(
-            List<BrokerState> first, List<BrokerState> from, int count) {
+    private static List<BrokerState> addFollowers(
+            List<BrokerState> first, Collection<Load> from, int count) {
         var chosen = new ArrayList<>(first);
-        var racks = new TreeSet<>(first.stream().map(ReplicaPlacer::rackOf).toList());
+        var racks = new ArrayList<String>();
         var candidates = new ArrayList<>(from);
-        candidates.removeAll(first);
-        candidates.sort(leastLoaded(topicReplicas, replicas, leaderships));
+        for (var broker : first) {
+            racks.add(rackOf(broker));
+            candidates.removeIf(load -> load.broker.nodeId() == broker.nodeId());
+        }
         while (chosen.size() < count) {
-            var next =
-                    candidates.stream()
-                            .filter(broker -> !racks.contains(rackOf(broker)))
-                            .findFirst();
-            if (next.isEmpty()) {
-                racks.clear();
-                continue;
+            Load best = null;
+            for (var load : candidates) {
+                if ((best == null || load.compareAsFollower(best) < 0)
+                        && !racks.contains(load.rack)) {
+                    best = load;
+                }
             }
-            racks.add(rackOf(next.get()));
-            candidates.remove(next.get());
-            chosen.add(next.get());
+            if (best == null) {
+                racks.clear();
+                best = Collections.min(candidates, Load::compareAsFollower);
+            }
+            racks.add(best.rack);
+            candidates.remove(best);
+            chosen.add(best.broker);
         }
         return chosen;
     }
 
-    /// Orders brokers by each of the counts in turn, then by node id.
-    @SafeVarargs
-    private static Comparator<BrokerState> leastLoaded(Map<Integer, Integer>... counts) {
-        Comparator<BrokerState> order = (_, _) -> 0;
-        for (var each : counts) {
-            order = order.thenComparingInt(broker -> count(each, broker.nodeId()));
-        }
-        return order.thenComparingInt(BrokerState::nodeId);
-    }
-
     /// Returns the highest replica count of any broker, including the replicas placed so far.
     int maxReplicasPerBroker() {
-        return brokers.stream().mapToInt(b -> count(replicas, b.nodeId())).max().orElse(0);
+        return brokers.values().stream().mapToInt(load -> (int) load.replicas).max().orElse(0);
     }
 
-    /// Returns the broker's working log directory with the fewest replicas, or the main directory
-    /// if all have failed.
-    UUID leastUsedDirectory(BrokerState broker) {
-        return broker.registration().directories().stream()
-                .filter(directory -> !broker.failedDirectories().contains(directory))
-                .min(Comparator.comparingInt(directory -> count(directoryReplicas, directory)))
-                .orElse(broker.registration().directories().getFirst());
-    }
-
-    /// Chooses the log directory for one more replica on a broker, and counts that replica.
+    /// Chooses the log directory for one more replica on a broker, and counts that replica. It is
+    /// the working directory with the fewest replicas, or the main directory if all have failed.
     UUID assignDirectory(BrokerState broker) {
-        var directory = leastUsedDirectory(broker);
-        directoryReplicas.merge(directory, 1, Integer::sum);
-        return directory;
+        var best = broker.registration().directories().getFirst();
+        long fewest = Long.MAX_VALUE;
+        for (var directory : broker.registration().directories()) {
+            long replicas =
+                    counts.directories().of(directory)
+                            + placedByDirectory.getOrDefault(directory, 0);
+            if (replicas < fewest && !broker.failedDirectories().contains(directory)) {
+                best = directory;
+                fewest = replicas;
+            }
+        }
+        placedByDirectory.merge(best, 1, Integer::sum);
+        return best;
     }
 
-    /// Adds a partition to the cluster-wide load counts.
-    void count(PartitionState partition) {
-        partition.directories().forEach(d -> directoryReplicas.merge(d, 1, Integer::sum));
-        count(partition, replicas, leaderships);
-    }
-
-    private static void count(
-            PartitionState partition,
-            Map<Integer, Integer> replicas,
-            Map<Integer, Integer> leaderships) {
-        // Count a reassignment as complete, or its target nodes would appear emptier than they will
-        // be.
-        partition.finalReplicas().forEach(node -> replicas.merge(node, 1, Integer::sum));
-        leaderships.merge(partition.finalReplicas().getFirst(), 1, Integer::sum);
+    /// Counts a partition of the topic. A reassignment counts as complete, or its target nodes
+    /// would appear emptier than they will be.
+    ///
+    /// @param growth 1 for a new partition, and 0 for one that the image's totals include
+    private void count(PartitionState partition, int growth) {
+        for (var node : partition.finalReplicas()) {
+            var load = brokers.get(node);
+            if (load != null) {
+                load.topicReplicas++;
+                load.replicas += growth;
+            }
+        }
+        var leader = brokers.get(partition.finalReplicas().getFirst());
+        if (leader != null) {
+            leader.topicLeaderships++;
+            leader.leaderships += growth;
+        }
     }
 
     /// Returns the broker's failure domain. A broker without a rack forms its own.
@@ -195,9 +233,5 @@ final class ReplicaPlacer {
                 .rack()
                 .map(rack -> "rack " + rack)
                 .orElseGet(() -> "node " + broker.nodeId());
-    }
-
-    private static <K> int count(Map<K, Integer> counts, K key) {
-        return counts.getOrDefault(key, 0);
     }
 }

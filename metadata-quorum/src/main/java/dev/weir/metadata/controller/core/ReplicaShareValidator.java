@@ -5,6 +5,7 @@ import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.Collection;
@@ -38,7 +39,7 @@ final class ReplicaShareValidator {
         for (var state : added) {
             state.replicas().forEach(node -> addedByNode.merge(node, 1, Integer::sum));
         }
-        var owner = limited(topicOwner);
+        var owner = TopicImage.payerFor(topicOwner);
         var payers = owner.equals(requester) ? List.of(owner) : List.of(requester, owner);
         for (var entry : addedByNode.entrySet()) {
             var share = shareOf(entry.getKey(), payers, context);
@@ -67,10 +68,7 @@ final class ReplicaShareValidator {
             }
         }
         for (var node : growthByNode.entrySet()) {
-            var share = new FairShare(context.settings().maxReplicasPerBroker());
-            for (var topic : after.topics().all()) {
-                share.add(limited(topic.owner()), topic.replicaCountOn(node.getKey()));
-            }
+            var share = shareOf(node.getKey(), node.getValue().keySet(), context.with(after));
             for (var entry : node.getValue().entrySet()) {
                 var owner = entry.getKey();
                 int growth = entry.getValue();
@@ -95,29 +93,13 @@ final class ReplicaShareValidator {
         }
     }
 
-    /// Treats all topics that no user has created as those of one ordinary owner.
-    private static ResourceOwner limited(ResourceOwner owner) {
-        return owner.kind() == ResourceOwner.Kind.USER ? owner : ResourceOwner.UNKNOWN;
-    }
-
     /// Counts a broker's replicas. Only those of `payers` are counted separately.
     private static FairShare shareOf(
-            int nodeId, List<ResourceOwner> payers, DecisionContext context) {
-        var held = new long[payers.size()];
-        long others = 0;
-        for (var topic : context.image().topics().all()) {
-            int payer = payers.indexOf(limited(topic.owner()));
-            if (payer >= 0) {
-                held[payer] += topic.replicaCountOn(nodeId);
-            } else {
-                others += topic.replicaCountOn(nodeId);
-            }
-        }
+            int nodeId, Collection<ResourceOwner> payers, DecisionContext context) {
+        var counts = context.image().topics().counts();
         var share = new FairShare(context.settings().maxReplicasPerBroker());
-        share.add(ResourceOwner.SYSTEM, others);
-        for (int i = 0; i < held.length; i++) {
-            share.add(payers.get(i), held[i]);
-        }
+        payers.forEach(payer -> share.add(payer, counts.replicasOf(payer, nodeId)));
+        share.add(ResourceOwner.SYSTEM, counts.replicas().of(nodeId) - share.used());
         return share;
     }
 

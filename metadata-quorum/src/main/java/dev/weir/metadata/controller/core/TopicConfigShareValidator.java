@@ -2,7 +2,6 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.FairShare;
-import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
@@ -19,9 +18,6 @@ import java.util.Optional;
 /// The owner of a topic pays for its configuration. The topics that no user owns have one common
 /// share, and internal topics are never rejected.
 final class TopicConfigShareValidator {
-
-    /// The heap for one entry, without the characters of its value.
-    private static final int ENTRY_BYTES = 160;
 
     /// The limit is this much for each replica that a broker may host, and so follows the heap.
     private static final int LIMIT_BYTES_PER_REPLICA = 2 << 10;
@@ -51,35 +47,23 @@ final class TopicConfigShareValidator {
 
     private static Optional<ControllerDecision> validate(
             TopicImage topic, ClusterImage after, DecisionContext context) {
-        var before = context.image();
-        long growthBytes = heapBytes(topic, after) - heapBytes(topic, before);
+        var before = context.image().topics().counts().configBytes();
+        long growthBytes =
+                after.topics().counts().configBytes().of(topic.payer()) - before.of(topic.payer());
         if (growthBytes <= 0 || TopicNameValidator.isInternal(topic.name())) {
             return Optional.empty();
         }
         long limitBytes =
                 (long) context.settings().maxReplicasPerBroker() * LIMIT_BYTES_PER_REPLICA;
         var share = new FairShare(Math.max(MIN_LIMIT_BYTES, limitBytes));
-        before.topics().all().forEach(each -> share.add(payer(each), heapBytes(each, before)));
-        if (share.admits(payer(topic), growthBytes)) {
+        before.byKey().forEach(share::add);
+        if (share.admits(topic.payer(), growthBytes)) {
             return Optional.empty();
         }
         return Optional.of(
                 ControllerDecision.reject(
                         CommandRejection.Code.INVALID_CONFIG,
                         "%d more bytes of topic configuration do not fit into memory: %s; remove unused topics or configuration keys"
-                                .formatted(growthBytes, share.describe(payer(topic), "bytes"))));
-    }
-
-    private static ResourceOwner payer(TopicImage topic) {
-        var owner = topic.owner();
-        return owner.kind() == ResourceOwner.Kind.USER ? owner : ResourceOwner.UNKNOWN;
-    }
-
-    private static long heapBytes(TopicImage topic, ClusterImage image) {
-        long bytes = 0;
-        for (var value : image.configs().of(new ConfigScope.Topic(topic.topicId())).values()) {
-            bytes += ENTRY_BYTES + value.length();
-        }
-        return bytes;
+                                .formatted(growthBytes, share.describe(topic.payer(), "bytes"))));
     }
 }

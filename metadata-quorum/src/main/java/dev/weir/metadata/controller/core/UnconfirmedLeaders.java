@@ -33,11 +33,7 @@ final class UnconfirmedLeaders {
     /// Rebuilds the state from the image of a new activation.
     void start(ClusterImage image) {
         pendingLeaderships.clear();
-        for (var topic : image.topics().all()) {
-            for (var partition = 0; partition < topic.partitions().size(); partition++) {
-                update(new TopicIdPartition(topic.topicId(), partition), image);
-            }
-        }
+        image.topics().degraded().forEach(partition -> update(partition, image));
     }
 
     void onApplied(ClusterImage image, ImageDelta delta) {

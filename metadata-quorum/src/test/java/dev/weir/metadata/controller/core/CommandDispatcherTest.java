@@ -87,7 +87,7 @@ class CommandDispatcherTest {
         assertThat(accepted(decide(alterTopic(1, Map.of()), IMAGE)).records()).isEmpty();
         assertThat(rejectionCode(decide(alterTopic(0, Map.of()), IMAGE)))
                 .isEqualTo(Code.INVALID_PARTITIONS);
-        assertThat(rejectionCode(decide(alterTopic(3_000, Map.of()), IMAGE)))
+        assertThat(rejectionCode(decide(alterTopic(100_002, Map.of()), IMAGE)))
                 .isEqualTo(Code.LIMIT_EXCEEDED);
         var fewer = IMAGE.with(List.of(new BrokerFenced(3, 3)));
         var grown =

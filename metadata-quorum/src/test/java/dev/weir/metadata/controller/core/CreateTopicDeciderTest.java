@@ -137,7 +137,7 @@ class CreateTopicDeciderTest {
                 .isEqualTo(Code.INVALID_PARTITIONS);
         assertThat(rejectionCode(CreateTopicDecider.decide(createTopic("a", -5, 1), context)))
                 .isEqualTo(Code.INVALID_PARTITIONS);
-        assertThat(rejectionCode(CreateTopicDecider.decide(createTopic("a", 2_001, 1), context)))
+        assertThat(rejectionCode(CreateTopicDecider.decide(createTopic("a", 100_001, 1), context)))
                 .isEqualTo(Code.LIMIT_EXCEEDED);
         assertThat(
                         rejectionCode(

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.CommandOutcome.Committed;
 import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
+import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.FeatureLevelSet;
@@ -90,13 +91,32 @@ class LargeDecisionTest {
     }
 
     @Test
-    void topicThatDoesNotFitABatchIsNotCreatedInPart() {
+    void topicThatExceedsABatchIsCompressedAndCreatedAtOnce() {
+        start(20, 1);
+
+        long command = log.submit(ControllerFixtures.createTopic("wide", 2_000, 19));
+
+        assertThat(log.proposed).hasSize(1);
+        log.commit();
+        assertThat(log.reply(command)).containsInstanceOf(Committed.class);
+        assertThat(log.image.topics().topic("wide").orElseThrow().partitions()).hasSize(2_000);
+    }
+
+    @Test
+    void topicThatExceedsABatchIsRejectedWhileSomeNodesMayNotDecompress() {
+        log.image =
+                ClusterImage.EMPTY.with(
+                        List.of(
+                                new FeatureLevelSet(
+                                        FeatureLevelSet.WEIR_VERSION,
+                                        FeatureLevelSet.GROWTH_LEVEL - 1)));
         start(20, 1);
 
         long command = log.submit(ControllerFixtures.createTopic("wide", 2_000, 19));
 
         assertThat(log.proposed).isEmpty();
-        assertThat(log.reply(command).orElseThrow().toString()).contains("fewer partitions");
+        assertThat(log.reply(command).orElseThrow().toString())
+                .contains("fewer partitions", "needs feature level 9");
     }
 
     private void start(int replicationFactor) {

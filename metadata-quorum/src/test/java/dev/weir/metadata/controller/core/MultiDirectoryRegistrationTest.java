@@ -93,7 +93,7 @@ class MultiDirectoryRegistrationTest {
         assertThat(partitionOf(without, 1).directoryOf(1)).isEqualTo(EXTRA_DIRECTORY);
         var broker = without.brokers().broker(1).orElseThrow();
         assertThat(broker.isFenced()).isFalse();
-        assertThat(new ReplicaPlacer(without, List.of()).leastUsedDirectory(broker))
+        assertThat(new ReplicaPlacer(without, List.of()).assignDirectory(broker))
                 .isEqualTo(directory(1));
     }
 

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.image;
+
+import org.pcollections.PSortedMap;
+import org.pcollections.TreePMap;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/// A number for each key, which is 0 unless it has been changed. Immutable.
+///
+/// @param byKey the numbers other than 0
+public record Counts<K extends Comparable<K>>(PSortedMap<K, Long> byKey) {
+
+    static <K extends Comparable<K>> Counts<K> empty() {
+        return new Counts<K>(TreePMap.<K, Long>empty());
+    }
+
+    /// Returns the number for `key`, in logarithmic time.
+    public long of(K key) {
+        var count = byKey.get(key);
+        return count == null ? 0 : count;
+    }
+
+    /// Collects changes, so that the immutable map is updated once per key. Not thread-safe.
+    static final class Builder<K extends Comparable<K>> {
+        private final Counts<K> before;
+        private final Map<K, Long> changes = new HashMap<>();
+
+        Builder(Counts<K> before) {
+            this.before = before;
+        }
+
+        void add(K key, long change) {
+            changes.put(key, changes.getOrDefault(key, 0L) + change);
+        }
+
+        Counts<K> build() {
+            var next = before.byKey;
+            for (var change : changes.entrySet()) {
+                long count = before.of(change.getKey()) + change.getValue();
+                next = count == 0 ? next.minus(change.getKey()) : next.plus(change.getKey(), count);
+            }
+            return changes.isEmpty() ? before : new Counts<>(next);
+        }
+    }
+}

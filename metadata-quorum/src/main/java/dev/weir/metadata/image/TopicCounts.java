@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.image;
+
+import dev.weir.common.ResourceOwner;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.Map;
+import java.util.UUID;
+
+/// Totals over all topics. Each metadata record updates them, so that no decision has to visit
+/// every partition to count. They are derived from the records and are not stored. Immutable.
+///
+/// @param replicas the replicas by node id, counting reassignments as complete
+/// @param preferredLeaders the first of those replicas, by node id
+/// @param leaders the partitions that each node leads now
+/// @param inSync the partitions that have each node in their ISR
+/// @param directories the current replicas in each log directory
+/// @param paidReplicas `replicas`, divided by [TopicImage#payer]
+/// @param configBytes the estimated heap for topic configuration, by [TopicImage#payer]
+public record TopicCounts(
+        Counts<Integer> replicas,
+        Counts<Integer> preferredLeaders,
+        Counts<Integer> leaders,
+        Counts<Integer> inSync,
+        Counts<UUID> directories,
+        Counts<PayerOnNode> paidReplicas,
+        Counts<ResourceOwner> configBytes) {
+
+    static final TopicCounts EMPTY =
+            new TopicCounts(
+                    Counts.empty(),
+                    Counts.empty(),
+                    Counts.empty(),
+                    Counts.empty(),
+                    Counts.empty(),
+                    Counts.empty(),
+                    Counts.empty());
+
+    /// The heap for one configuration entry, without the characters of its value.
+    private static final int CONFIG_ENTRY_BYTES = 160;
+
+    /// The key of [#paidReplicas].
+    public record PayerOnNode(ResourceOwner payer, int nodeId) implements Comparable<PayerOnNode> {
+        @Override
+        public int compareTo(PayerOnNode other) {
+            return nodeId != other.nodeId
+                    ? Integer.compare(nodeId, other.nodeId)
+                    : payer.compareTo(other.payer);
+        }
+    }
+
+    /// Returns the number of replicas on a node for which `payer` pays.
+    public long replicasOf(ResourceOwner payer, int nodeId) {
+        return paidReplicas.of(new PayerOnNode(payer, nodeId));
+    }
+
+    /// Updates the totals. A `sign` of 1 adds a value and -1 removes it. Not thread-safe.
+    static final class Builder {
+        private final Counts.Builder<Integer> replicas;
+        private final Counts.Builder<Integer> preferredLeaders;
+        private final Counts.Builder<Integer> leaders;
+        private final Counts.Builder<Integer> inSync;
+        private final Counts.Builder<UUID> directories;
+        private final Counts.Builder<PayerOnNode> paidReplicas;
+        private final Counts.Builder<ResourceOwner> configBytes;
+
+        Builder(TopicCounts before) {
+            replicas = new Counts.Builder<>(before.replicas);
+            preferredLeaders = new Counts.Builder<>(before.preferredLeaders);
+            leaders = new Counts.Builder<>(before.leaders);
+            inSync = new Counts.Builder<>(before.inSync);
+            directories = new Counts.Builder<>(before.directories);
+            paidReplicas = new Counts.Builder<>(before.paidReplicas);
+            configBytes = new Counts.Builder<>(before.configBytes);
+        }
+
+        void countPartition(TopicImage topic, PartitionState state, int sign) {
+            countAssignment(topic, state, sign);
+            countMembers(state, sign);
+        }
+
+        void replacePartition(TopicImage topic, PartitionState before, PartitionState after) {
+            countMembers(before, -1);
+            countMembers(after, 1);
+            if (!before.finalReplicas().equals(after.finalReplicas())
+                    || !before.directories().equals(after.directories())) {
+                countAssignment(topic, before, -1);
+                countAssignment(topic, after, 1);
+            }
+        }
+
+        void countConfigs(TopicImage topic, Map<String, String> values, int sign) {
+            for (var value : values.values()) {
+                configBytes.add(topic.payer(), (long) sign * (CONFIG_ENTRY_BYTES + value.length()));
+            }
+        }
+
+        private void countAssignment(TopicImage topic, PartitionState state, int sign) {
+            for (var node : state.finalReplicas()) {
+                replicas.add(node, sign);
+                paidReplicas.add(new PayerOnNode(topic.payer(), node), sign);
+            }
+            preferredLeaders.add(state.finalReplicas().getFirst(), sign);
+            for (var directory : state.directories()) {
+                directories.add(directory, sign);
+            }
+        }
+
+        private void countMembers(PartitionState state, int sign) {
+            if (state.leader().isPresent()) {
+                leaders.add(state.leader().getAsInt(), sign);
+            }
+            for (var node : state.isr()) {
+                inSync.add(node, sign);
+            }
+        }
+
+        TopicCounts build() {
+            return new TopicCounts(
+                    replicas.build(),
+                    preferredLeaders.build(),
+                    leaders.build(),
+                    inSync.build(),
+                    directories.build(),
+                    paidReplicas.build(),
+                    configBytes.build());
+        }
+    }
+}
