@@ -73,6 +73,60 @@ final class LogCleanupPlanner {
         this.compactionFile = log.compactionFile();
     }
 
+    /// Returns the earliest wall-clock time at which a segment can expire or be deleted, or
+    /// [Long#MAX_VALUE]. Thread-safe.
+    long nextDeletionMs(long nowMs) {
+        var first =
+                log.segments().all().stream()
+                        .filter(segment -> segment.baseOffset() < segment.endOffset())
+                        .findFirst()
+                        .orElse(null);
+        if (start.checkpointedOffset() < start.offset()
+                || (first != null && first.endOffset() <= start.offset())) {
+            return nowMs;
+        }
+        long ageMs = log.config().retention().ageMs();
+        if (first == null || ageMs < 0) {
+            return Long.MAX_VALUE;
+        }
+        // The age of a segment without timestamps depends on the times of the checks.
+        return first.maxTimestampMs() < 0 ? nowMs : saturatedSum(first.maxTimestampMs(), ageMs);
+    }
+
+    /// Returns the earliest wall-clock time at which a compaction, or the sealing of a segment for
+    /// it, can become due, or [Long#MAX_VALUE]. Every rule that depends on the time must be covered
+    /// here, because an idle log is not checked before that time. Thread-safe.
+    long nextCompactionMs(long nowMs) {
+        var config = log.config().compaction();
+        if (isReserveLow() || !backlog(nowMs).isEmpty()) {
+            return nowMs;
+        }
+        long nextMs = Long.MAX_VALUE;
+        if (!config.isEnabled()) {
+            return nextMs;
+        }
+        for (var segment : log.segments().all()) {
+            if (config.hasMaxLag()
+                    && segment.sizeBytes() > 0
+                    && segment.endOffset() > compactionFile.cleanedEndOffset()) {
+                nextMs = Math.min(nextMs, saturatedSum(segment.createdMs(), config.maxLagMs()));
+            }
+            nextMs = Math.min(nextMs, minLagEndMs(segment.maxTimestampMs(), nowMs));
+            nextMs = Math.min(nextMs, minLagEndMs(segment.createdMs(), nowMs));
+        }
+        return Math.min(nextMs, minLagEndMs(log.lastAppendMs(), nowMs));
+    }
+
+    /// Returns when `min.compaction.lag.ms` ends after a time, or [Long#MAX_VALUE] if it has ended.
+    private long minLagEndMs(long timeMs, long nowMs) {
+        long endMs = saturatedSum(timeMs, log.config().compaction().minLagMs());
+        return endMs > nowMs ? endMs : Long.MAX_VALUE;
+    }
+
+    private static long saturatedSum(long timeMs, long durationMs) {
+        return timeMs > Long.MAX_VALUE - durationMs ? Long.MAX_VALUE : timeMs + durationMs;
+    }
+
     // Deletion
 
     /// Returns the end offset of the leading segments that have no record timestamps and were last

@@ -5,6 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.diskspace.DiskShortage;
+import dev.weir.log.checkpoint.CheckpointedOffsets;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
@@ -39,6 +40,7 @@ import org.slf4j.LoggerFactory;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -82,20 +84,19 @@ public final class LogDirectory implements AutoCloseable {
     private final Disk.Lock directoryLock;
     private final SegmentContext context;
     private final SegmentCountLimit segmentCount;
-    private final OffsetCheckpoint recoveryPointFile;
     private final Journal journal;
     private final QuarantinedLogs quarantine;
     private volatile boolean unverified;
     private volatile DiskAdmission admission = DiskAdmission.UNLIMITED;
+    private volatile Consumer<TopicIdPartition> corruptionListener = _ -> {};
 
     /// The file system handle for [#groupFlush], opened once there are many logs.
     private volatile Optional<Disk.Volume> volume = Optional.empty();
 
     private final ReentrantLock lock = new ReentrantLock();
 
-    /// An immutable copy of the checkpoint file.
     @GuardedBy("lock")
-    private Map<TopicIdPartition, Long> recoveryPoints;
+    private final CheckpointedOffsets recoveryPoints;
 
     @GuardedBy("lock")
     private final Map<TopicIdPartition, PartitionLog> openLogs = new TreeMap<>();
@@ -123,8 +124,8 @@ public final class LogDirectory implements AutoCloseable {
             this.directoryId = LogDirectoryIdentity.require(disk, path).directoryId();
             checkNoFailureMarker(disk, path);
             this.unverified = DiskFailureMarker.isUnverified(disk, path);
-            this.recoveryPointFile = OffsetCheckpoint.recoveryPoints(disk, path);
-            this.recoveryPoints = recoveryPointFile.read().orEmpty();
+            this.recoveryPoints =
+                    new CheckpointedOffsets(OffsetCheckpoint.recoveryPoints(disk, path));
         } catch (RuntimeException e) {
             directoryLock.close();
             throw e;
@@ -138,7 +139,8 @@ public final class LogDirectory implements AutoCloseable {
                         new IndexMemoryLimit(config.maxSegmentHeapBytes(), background),
                         background,
                         new ReadBufferPool(),
-                        config.journal().maxEntryBytes());
+                        config.journal().maxEntryBytes(),
+                        partition -> corruptionListener.accept(partition));
         // A journaled segment keeps its descriptor, because the pool would flush it to close it.
         this.journal =
                 new Journal(
@@ -313,7 +315,7 @@ public final class LogDirectory implements AutoCloseable {
                 .forEach(partition -> files(partition).flushEpochs());
         lock.lock();
         try {
-            writeRecoveryPoints(raised);
+            recoveryPoints.update(raised);
         } catch (LogException.DiskFullException e) {
             LOG.debug("The recovery points of {} are raised later", path, e);
         } finally {
@@ -429,7 +431,7 @@ public final class LogDirectory implements AutoCloseable {
             }
             // Clear the recovery point first. Otherwise recovery after a crash would report durable
             // records as missing.
-            writeRecoveryPoints(Map.of(partition, 0L));
+            recoveryPoints.update(Map.of(partition, 0L));
         } finally {
             lock.unlock();
         }
@@ -498,7 +500,7 @@ public final class LogDirectory implements AutoCloseable {
             long known =
                     Math.max(
                             recoveryPoint(partition), closedEndOffsets.getOrDefault(partition, 0L));
-            writeRecoveryPoints(Map.of(partition, Math.max(known, offset)));
+            recoveryPoints.update(Map.of(partition, Math.max(known, offset)));
             closedEndOffsets.remove(partition);
             return Math.max(known, offset);
         } finally {
@@ -682,18 +684,32 @@ public final class LogDirectory implements AutoCloseable {
     /// Writes the recovery points of all open logs if any has changed, and closes or unmaps idle
     /// files. Call it about once per second, on a thread that may block on disk I/O.
     public void checkpoint() {
+        List<PartitionLog> all;
+        lock.lock();
+        try {
+            all = List.copyOf(openLogs.values());
+        } finally {
+            lock.unlock();
+        }
+        checkpoint(all);
+    }
+
+    /// Like [#checkpoint()], but visits only some of the open logs.
+    ///
+    /// @param logs must include every log that [is not checkpointed][PartitionLog#isCheckpointed]
+    public void checkpoint(List<PartitionLog> logs) {
         disk.closeUnused();
         context.mmapBudget().dropUnused();
-        var unflushed = firstRecoveryPoints();
+        var unflushed = firstRecoveryPoints(logs);
         flushEpochs(unflushed);
         lock.lock();
         try {
-            var offsets = currentRecoveryPoints();
-            openLogs.values().forEach(PartitionLog::settle);
+            var offsets = currentRecoveryPoints(logs);
+            logs.forEach(PartitionLog::settle);
             var isFirst = isFirstRecoveryPoint();
             offsets.entrySet()
                     .removeIf(point -> isFirst.test(point) && !unflushed.contains(point.getKey()));
-            writeRecoveryPoints(offsets);
+            recoveryPoints.update(offsets);
             closedEndOffsets.keySet().removeAll(offsets.keySet());
         } finally {
             lock.unlock();
@@ -701,10 +717,10 @@ public final class LogDirectory implements AutoCloseable {
     }
 
     /// Returns the partitions that are about to get their first recovery point.
-    private Set<TopicIdPartition> firstRecoveryPoints() {
+    private Set<TopicIdPartition> firstRecoveryPoints(List<PartitionLog> logs) {
         lock.lock();
         try {
-            return currentRecoveryPoints().entrySet().stream()
+            return currentRecoveryPoints(logs).entrySet().stream()
                     .filter(isFirstRecoveryPoint())
                     .map(Map.Entry::getKey)
                     .collect(Collectors.toCollection(TreeSet::new));
@@ -716,13 +732,18 @@ public final class LogDirectory implements AutoCloseable {
     @GuardedBy("lock")
     private Predicate<Map.Entry<TopicIdPartition, Long>> isFirstRecoveryPoint() {
         var stored = recoveryPoints;
-        return point -> point.getValue() > 0 && !stored.containsKey(point.getKey());
+        return point -> point.getValue() > 0 && stored.get(point.getKey()) == 0;
     }
 
     @GuardedBy("lock")
-    private Map<TopicIdPartition, Long> currentRecoveryPoints() {
-        var offsets = new TreeMap<>(closedEndOffsets);
-        openLogs.forEach((partition, log) -> offsets.put(partition, log.recoveryPoint()));
+    private Map<TopicIdPartition, Long> currentRecoveryPoints(List<PartitionLog> logs) {
+        var offsets = new HashMap<>(closedEndOffsets);
+        for (var log : logs) {
+            // A log that was deleted meanwhile must not get its recovery point back.
+            if (log.equals(openLogs.get(log.partition()))) {
+                offsets.put(log.partition(), log.recoveryPoint());
+            }
+        }
         return offsets;
     }
 
@@ -736,30 +757,11 @@ public final class LogDirectory implements AutoCloseable {
         }
     }
 
-    /// Applies the changes and writes the checkpoint file if its content differs. An offset of 0
-    /// removes the entry.
-    @GuardedBy("lock")
-    private void writeRecoveryPoints(Map<TopicIdPartition, Long> changes) {
-        var next = new TreeMap<>(recoveryPoints);
-        changes.forEach(
-                (partition, offset) -> {
-                    if (offset == 0) {
-                        next.remove(partition);
-                    } else {
-                        next.put(partition, offset);
-                    }
-                });
-        if (!next.equals(recoveryPoints)) {
-            recoveryPointFile.write(next);
-            recoveryPoints = next;
-        }
-    }
-
     /// Returns the offset below which the partition was durable at the last checkpoint, or 0.
     long recoveryPoint(TopicIdPartition partition) {
         lock.lock();
         try {
-            return recoveryPoints.getOrDefault(partition, 0L);
+            return recoveryPoints.get(partition);
         } finally {
             lock.unlock();
         }
@@ -771,8 +773,8 @@ public final class LogDirectory implements AutoCloseable {
     void lowerRecoveryPoint(TopicIdPartition partition, long offset) {
         lock.lock();
         try {
-            if (recoveryPoints.getOrDefault(partition, 0L) > offset) {
-                writeRecoveryPoints(Map.of(partition, offset));
+            if (recoveryPoints.get(partition) > offset) {
+                recoveryPoints.update(Map.of(partition, offset));
             }
         } finally {
             lock.unlock();
@@ -840,6 +842,12 @@ public final class LogDirectory implements AutoCloseable {
     PartitionFiles files(TopicIdPartition partition) {
         return new PartitionFiles(
                 context, path.resolve(partition.directoryName()), partition, directoryId, nonces);
+    }
+
+    /// Sets the action that runs after a part of a partition's log has been marked as corrupt. It
+    /// runs on the thread that found the corruption, and must not block.
+    public void setCorruptionListener(Consumer<TopicIdPartition> listener) {
+        corruptionListener = listener;
     }
 
     /// Sets the rule for the last free space of the disk.

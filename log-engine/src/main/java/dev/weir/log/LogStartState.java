@@ -26,7 +26,7 @@ final class LogStartState {
 
     private final LogWritabilityState lifecycle;
     private volatile long offset;
-    private long checkpointedOffset;
+    private volatile long checkpointedOffset;
 
     /// The producer state at the start offset, which is replaced but never modified. It is that of
     /// an empty log unless a reset supplied it or the start offset has advanced.

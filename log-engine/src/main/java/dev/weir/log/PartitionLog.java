@@ -394,6 +394,12 @@ public final class PartitionLog implements AutoCloseable {
         return log.recoveryPoint();
     }
 
+    /// Returns whether the stored recovery point is the log end offset. Thread-safe; blocks while
+    /// the checkpoint file is written.
+    public boolean isCheckpointed() {
+        return directory.recoveryPoint(partition) == logEndOffset();
+    }
+
     /// Begins a flush of everything that has been appended so far. Performs no I/O.
     ///
     /// @return empty if everything is durable, a flush that no truncation or reset has superseded
@@ -439,6 +445,23 @@ public final class PartitionLog implements AutoCloseable {
                                         ? log.producers().stableOffset(limitOffset)
                                         : limitOffset,
                                 nowMs));
+    }
+
+    /// Returns the earliest wall-clock time at which retention, compaction or [#evictProducers] can
+    /// have work in this log, unless the log or its configuration changes. Thread-safe; does not
+    /// block.
+    ///
+    /// @param deletedEndOffset as for [#retentionStartOffset(long, long, long)]
+    /// @return at most `nowMs` if there is work now, even if something blocks it; [Long#MAX_VALUE]
+    ///   if there will be none
+    public long nextCleanupMs(long deletedEndOffset, long nowMs) {
+        long expiredEnd =
+                log.config()
+                        .retention()
+                        .startOffset(segments(), deletedEndOffset, Long.MAX_VALUE, nowMs);
+        return expiredEnd > startState.offset() || log.producers().hasDropped()
+                ? nowMs
+                : Math.min(cleaner.nextDeletionMs(nowMs), cleaner.nextCompactionMs(nowMs));
     }
 
     /// Advances the log start offset in memory, which hides the records below it from readers. Use

@@ -262,12 +262,12 @@ public final class BrokerLifecycleManager implements AutoCloseable {
         }
     }
 
-    /// Polls all replicas for faults, which detects every failure and recovery regardless of its
-    /// cause.
+    /// Polls the active replicas for faults, which detects every failure and recovery regardless of
+    /// its cause.
     private void pollFaults() {
         var current = new TreeMap<TopicIdPartition, ReplicaFault>();
         var stalled = updateStalled();
-        for (var partition : node.partitions().all()) {
+        for (var partition : node.partitions().active()) {
             var fault = partition.fault();
             if (fault.isPresent()) {
                 current.put(partition.id(), toReplicaFault(fault.get()));

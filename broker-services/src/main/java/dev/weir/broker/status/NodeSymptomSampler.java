@@ -151,7 +151,7 @@ public final class NodeSymptomSampler {
 
     private List<Observation> observeReplicas() {
         var observations = new ArrayList<Observation>();
-        for (var partition : sources.partitions.all()) {
+        for (var partition : sources.partitions.active()) {
             var status = partition.status();
             if (status.leading() && status.logEndOffset() > status.highWatermark()) {
                 observations.add(observation(Kind.STALLED, status, status.highWatermark()));

@@ -89,7 +89,19 @@ public final class OffsetCheckpoint {
 
     /// Replaces the offsets of all partitions. Durable on return.
     public void write(Map<TopicIdPartition, Long> byPartition) {
-        var sorted = new TreeMap<>(byPartition);
+        writePayload(encode(new TreeMap<>(byPartition)));
+    }
+
+    void writePayload(byte[] payload) {
+        file.write(payload);
+    }
+
+    /// Returns the position of an entry's offset in the payload.
+    static int offsetPosition(int index) {
+        return Integer.BYTES + (index + 1) * ENTRY_BYTES - Long.BYTES;
+    }
+
+    static byte[] encode(SortedMap<TopicIdPartition, Long> sorted) {
         var payload = ByteBuffer.allocate(Integer.BYTES + sorted.size() * ENTRY_BYTES);
         payload.putInt(sorted.size());
         sorted.forEach(
@@ -98,7 +110,7 @@ public final class OffsetCheckpoint {
                     payload.putLong(id.topicId().getLeastSignificantBits());
                     payload.putInt(id.partition()).putLong(offset);
                 });
-        file.write(payload.array());
+        return payload.array();
     }
 
     public ReadOutcome read() {

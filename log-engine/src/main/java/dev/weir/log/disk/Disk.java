@@ -131,6 +131,31 @@ public interface Disk {
         void close();
     }
 
+    /// Starts to watch the subdirectories of a directory.
+    ///
+    /// @return empty if that is not supported, or would not report the changes of other hosts
+    default Optional<Watcher> watcher(Path directory) {
+        return Optional.empty();
+    }
+
+    /// Reports the subdirectories in which a file was written, truncated, created, renamed or
+    /// deleted, and those that were renamed or deleted themselves. Not thread-safe.
+    interface Watcher extends AutoCloseable {
+        /// Watches a subdirectory until its first change. Blocks if the disk hangs.
+        ///
+        /// @return `false` if that failed, for example at the limit of watches
+        boolean tryWatch(Path subdirectory);
+
+        /// Does nothing if the subdirectory is not watched.
+        void unwatch(Path subdirectory);
+
+        /// Returns the subdirectories that may have changed. They are no longer watched.
+        List<Path> takeChanged();
+
+        @Override
+        void close();
+    }
+
     /// Locks the directory for this process, using a lock file that is created if necessary. The
     /// operating system releases the lock when the process exits.
     ///

@@ -151,6 +151,11 @@ public final class FailStopDisk implements Disk {
     }
 
     @Override
+    public Optional<Watcher> watcher(Path directory) {
+        return disk.watcher(directory);
+    }
+
+    @Override
     public Lock lock(Path directory) {
         return mutate(directory, "lock", () -> disk.lock(directory));
     }

@@ -60,6 +60,11 @@ final class FileDescriptorPool {
     @GuardedBy("this")
     private final ArrayDeque<Integer> rounds = new ArrayDeque<>();
 
+    /// A lower bound of the last use of all open files, so that most calls of [#closeUnused] visit
+    /// no file.
+    @GuardedBy("this")
+    private int oldestUse;
+
     @GuardedBy("lock")
     private long nextId;
 
@@ -359,14 +364,28 @@ final class FileDescriptorPool {
             return;
         }
         int since = rounds.remove();
+        if (oldestUse - since > 0) {
+            return;
+        }
+        // A file that is being opened is not listed yet, but was used within the last round.
+        int oldest = rounds.getLast();
         var flushes = 0;
-        for (var file : leastRecentlyUsed()) {
-            if (file.lastUse() - since > 0) {
-                return;
+        for (var file : listOpen()) {
+            int lastUse = file.lastUse();
+            boolean isClosed =
+                    lastUse - since <= 0
+                            && (file.tryEvict()
+                                    || (flushes++ < MAX_FLUSHES && file.tryFlushAndEvict()));
+            if (!isClosed && lastUse - oldest < 0) {
+                oldest = lastUse;
             }
-            if (!file.tryEvict() && flushes++ < MAX_FLUSHES) {
-                var _ = file.tryFlushAndEvict();
-            }
+        }
+        oldestUse = oldest;
+    }
+
+    private List<PooledFile> listOpen() {
+        synchronized (lock) {
+            return List.copyOf(open);
         }
     }
 }

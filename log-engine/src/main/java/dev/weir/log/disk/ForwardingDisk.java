@@ -98,6 +98,11 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
+    public Optional<Watcher> watcher(Path directory) {
+        return disk.watcher(directory);
+    }
+
+    @Override
     public Lock lock(Path directory) {
         return disk.lock(directory);
     }

@@ -188,6 +188,11 @@ public final class RealDisk implements Disk {
     }
 
     @Override
+    public Optional<Watcher> watcher(Path directory) {
+        return InotifyWatcher.open(directory);
+    }
+
+    @Override
     public Lock lock(Path directory) {
         var file = directory.resolve(LOCK_FILE);
         try {

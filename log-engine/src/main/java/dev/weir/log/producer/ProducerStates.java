@@ -302,6 +302,11 @@ public final class ProducerStates {
         states.expireDropped(nowMs);
     }
 
+    /// Returns whether [#expireDropped] has anything left to remove. Thread-safe.
+    public boolean hasDropped() {
+        return states.hasDropped();
+    }
+
     /// Returns the offset of the producer's last record, or of the marker that began its epoch if
     /// it has written nothing since. Empty if the producer has no state.
     public OptionalLong lastOffsetOf(long producerId) {

@@ -84,6 +84,7 @@ public final class AbortedChunkFiles {
         var content = read(chunk);
         if (content.isEmpty()) {
             chunk.markCorrupt();
+            files.context().onCorruption().accept(files.partition());
             throw new LogException.CorruptLogException(
                     file(chunk).path(),
                     0,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.segment;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
@@ -323,6 +324,8 @@ public final class LogSegment {
     /// Records that corruption was found in this segment. Thread-safe.
     public void markCorrupt() {
         corruptionCount.incrementAndGet();
+        context.onCorruption()
+                .accept(new TopicIdPartition(identity.topicId(), identity.partition()));
     }
 
     /// Returns how often corruption has been reported. Thread-safe.

@@ -66,6 +66,10 @@ public final class PartitionFiles {
         return context;
     }
 
+    public TopicIdPartition partition() {
+        return partition;
+    }
+
     private Disk disk() {
         return context.disk();
     }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.segment;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.Disk;
 
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /// The resources that all log segments of one data directory share.
 ///
@@ -14,6 +16,7 @@ import java.util.concurrent.Executor;
 /// @param background runs asynchronous work, such as preallocation, unmapping and deletion
 /// @param buffers the buffers for reads through file channels
 /// @param maxJournalEntryBytes the size of the largest flush that uses the journal; 0 without one
+/// @param onCorruption called after a part of a log has been marked as corrupt; must not block
 public record SegmentContext(
         Disk disk,
         MmapBudget mmapBudget,
@@ -21,4 +24,5 @@ public record SegmentContext(
         IndexMemoryLimit indexMemory,
         Executor background,
         ReadBufferPool buffers,
-        int maxJournalEntryBytes) {}
+        int maxJournalEntryBytes,
+        Consumer<TopicIdPartition> onCorruption) {}

@@ -489,7 +489,46 @@ public final class LocalPartition implements Partition {
                 new ReplicaEvent.Tick(services.clocks().timeoutExtensionMs().getAsLong()));
     }
 
-    /// Queues a run of retention and compaction. Must be called periodically.
+    /// Sets the action that runs after each turn, when the new state is visible to other threads.
+    /// It must not block.
+    public void setTurnListener(Runnable listener) {
+        processor.setTurnListener(listener);
+    }
+
+    /// Returns whether a turn has processed [#close]. Thread-safe.
+    public boolean isClosed() {
+        return processor.view().closed();
+    }
+
+    /// Returns whether the replica waits for nothing and has no problem to report. Only a turn or
+    /// the discovery of corruption ends that state. Thread-safe.
+    public boolean isQuiescent() {
+        var view = processor.view();
+        return !wantsTicks()
+                && view.durableEndOffset() == view.logEndOffset()
+                && !(isLeader() && view.highWatermark() < view.logEndOffset())
+                && !view.isAheadOfLeader()
+                && !processor.isRequiredFollowerLow()
+                && !isCompactionBehind()
+                && log.failure().isEmpty()
+                && fault().isEmpty();
+    }
+
+    /// See [PartitionLog#nextCleanupMs]. Thread-safe.
+    public long nextCleanupMs(long wallMs) {
+        return log.nextCleanupMs(processor.view().deletedEndOffset(), wallMs);
+    }
+
+    /// Calls [#clean] if that can have an effect. Must be called periodically.
+    public void cleanIfDue() {
+        long wallMs = services.clocks().wallMs().getAsLong();
+        // The rebuilt index of a corrupt log is installed by the same run.
+        if (nextCleanupMs(wallMs) <= wallMs || log.abortedIndex().isCorrupt()) {
+            clean();
+        }
+    }
+
+    /// Queues a run of retention and compaction.
     public void clean() {
         if (log.logEndOffset() > 0) {
             mailbox.post(new PartitionMailboxMessage.Clean());
@@ -503,14 +542,14 @@ public final class LocalPartition implements Partition {
         }
     }
 
-    /// Like [#clean], but only if a compaction is due, the topic sets `max.compaction.lag.ms`, or
-    /// the log needs space from a low disk reserve. Must be called every few seconds, from one
+    /// Like [#cleanIfDue], but only if a compaction is due, the topic sets `max.compaction.lag.ms`,
+    /// or the log needs space from a low disk reserve. Must be called every few seconds, from one
     /// thread.
     public void checkCompaction() {
         var backlog = compactionBacklog();
         backlogMonitor.observe(backlog, services.clocks().monotonicMs());
         if (!backlog.isEmpty() || compaction.hasMaxLag() || log.isDiskReserveLow()) {
-            clean();
+            cleanIfDue();
         }
     }
 

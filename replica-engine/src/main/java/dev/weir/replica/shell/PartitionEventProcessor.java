@@ -86,6 +86,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
 
     private volatile ReplicaStateSnapshot view;
     private volatile boolean wantsTicks;
+    private volatile Runnable turnListener = () -> {};
     private volatile Optional<LogException> fatalCorruption = Optional.empty();
     private final AtomicBoolean isTickQueued = new AtomicBoolean();
 
@@ -124,6 +125,11 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
 
     ReplicaStateSnapshot view() {
         return view;
+    }
+
+    /// See [LocalPartition#setTurnListener].
+    void setTurnListener(Runnable listener) {
+        turnListener = listener;
     }
 
     /// See [DiskHeadroomTracker#headroom]. Thread-safe.
@@ -314,6 +320,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                         || truncation.isAwaitingRetry()
                         || pushStreams.isAwaitingRetry()
                         || (!closed && replacedLogs.wantsTicks());
+        turnListener.run();
         if (draining && replica.isDrained()) {
             drained.complete(null);
         }
@@ -359,6 +366,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                     .setCause(e)
                     .log("Failed to take the replica offline cleanly");
         }
+        turnListener.run();
     }
 
     private void resumeLookups() {

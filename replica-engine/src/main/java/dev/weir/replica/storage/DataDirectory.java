@@ -10,6 +10,7 @@ import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.CheckpointFile;
+import dev.weir.log.checkpoint.CheckpointedOffsets;
 import dev.weir.log.checkpoint.DiskFailureMarker;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.checkpoint.OffsetCheckpoint;
@@ -47,7 +48,6 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -80,15 +80,9 @@ public final class DataDirectory implements AutoCloseable {
 
     private static final long REOPEN_MS = 10_000;
 
-    /// The interval of the check for segments that another process has deleted or replaced.
-    private static final long FILE_CHECK_MS = 5_000;
-
-    /// One check seals an overdue segment, and the next one compacts it.
-    private static final long COMPACTION_CHECK_MS = 5_000;
-
-    private static final long FOLLOWER_HEADROOM_CHECK_MS = 5_000;
-
-    private static final long SPACE_CHECK_MS = 1_000;
+    /// The interval of the checks for lost files, due compactions and free space. They share a
+    /// timer, so that an idle node wakes up only once for them.
+    private static final long CHECK_MS = 5_000;
 
     /// Above this free space, no coordinator depends on the exact value.
     private static final long SPACE_CHECK_BELOW_BYTES = 1L << 30;
@@ -130,7 +124,8 @@ public final class DataDirectory implements AutoCloseable {
 
     private final LogDirectory directory;
     private final ShutdownStateMarker marker;
-    private final OffsetCheckpoint highWatermarks;
+    private final HighWatermarkCheckpointer highWatermarks;
+    private final PartitionMaintenance maintenance;
     private final StorageExecutors threads;
     private final DirectoryPartitionRegistry partitions;
     private final StrayPartitionTracker strays;
@@ -150,7 +145,6 @@ public final class DataDirectory implements AutoCloseable {
     /// Whether the last checkpoint run found no partitions. Accessed only by the checkpoint task.
     private boolean isCheckpointed;
 
-    private volatile Map<TopicIdPartition, Long> highWatermarksWritten = Map.of();
     private final AtomicBoolean confirmed = new AtomicBoolean();
 
     /// The timelines and the offset of an image.
@@ -172,7 +166,7 @@ public final class DataDirectory implements AutoCloseable {
         marker =
                 new ShutdownStateMarker(
                         disk, config.path(), directory.directoryId(), environment.bootId());
-        highWatermarks = OffsetCheckpoint.highWatermarks(disk, config.path());
+
         startupState =
                 new DirectoryStartupState(
                         environment.incarnation(),
@@ -219,17 +213,20 @@ public final class DataDirectory implements AutoCloseable {
                         PartitionContext.MAILBOX_CAPACITY,
                         config.maxBatchBytes());
         strays = new StrayPartitionTracker(directory, context.clocks(), ports.inOtherDirectory());
+        var stored = new CheckpointedOffsets(OffsetCheckpoint.highWatermarks(disk, config.path()));
         partitions =
                 new DirectoryPartitionRegistry(
                         directory,
                         context,
                         threads,
-                        highWatermarks.read().orEmpty(),
+                        stored.toMap(),
                         strays,
-                        this::onPartitionOpened);
+                        this::onPartitionActivated);
+        highWatermarks = new HighWatermarkCheckpointer(stored, partitions);
+        maintenance = new PartitionMaintenance(partitions, disk, context);
         scrubber =
                 new DirectoryScrubber(
-                        partitions::openPartitions,
+                        partitions,
                         this::onLogFailure,
                         environment.clocks()::monotonicMs,
                         config.scrubRate(),
@@ -239,8 +236,8 @@ public final class DataDirectory implements AutoCloseable {
                         threads.timer(),
                         TICK_MS,
                         "partition ticks",
-                        () -> !partitions.isEmpty(),
-                        partitions::tick);
+                        () -> !partitions.activity().isEmpty(),
+                        maintenance::tick);
         checkpoints =
                 new IdleAwarePeriodicTask(
                         threads.checkpoints(),
@@ -603,7 +600,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /// See [DataDirectories#dueCompactions].
     List<CompactionStatus> dueCompactions() {
-        return partitions.dueCompactions();
+        return maintenance.dueCompactions();
     }
 
     /// Returns how many times a replica truncated records that it knew to be committed.
@@ -650,14 +647,8 @@ public final class DataDirectory implements AutoCloseable {
         checkpoints.wake();
         scrubber.start();
         schedule(REOPEN_MS, "reopening of offline partitions", partitions::reopen);
-        schedule(FILE_CHECK_MS, "file check", this::checkFiles);
-        schedule(retentionCheckMs, "retention", partitions::clean);
-        schedule(COMPACTION_CHECK_MS, "compaction check", partitions::checkCompaction);
-        schedule(
-                FOLLOWER_HEADROOM_CHECK_MS,
-                "follower headroom check",
-                partitions::refreshFollowerHeadroom);
-        schedule(SPACE_CHECK_MS, "free space check", this::checkSpace);
+        schedule(CHECK_MS, "directory checks", this::check);
+        schedule(retentionCheckMs, "retention", maintenance::clean);
         schedule(CLOCK_CHECKPOINT_MS, "clock checkpoint", this::writeClockCheckpoint);
         schedule(STRAY_CHECK_MS, "deletion of expired files", this::deleteExpired);
     }
@@ -668,6 +659,13 @@ public final class DataDirectory implements AutoCloseable {
         if (!failed.get() && clock.mayExpire()) {
             RecordDisposer.deleteExpired(directory, clock.trustedWallMs());
         }
+    }
+
+    private void check() {
+        runGuarded(this::checkFiles);
+        runGuarded(this::checkSpace);
+        maintenance.checkCompaction();
+        maintenance.refreshFollowerHeadroom();
     }
 
     /// Updates [Disk#headroomBytes], so that coordinators notice freed space without a write.
@@ -708,11 +706,14 @@ public final class DataDirectory implements AutoCloseable {
                 ByteBuffer.allocate(Long.BYTES).putLong(clock.trustedWallMs()).array());
     }
 
-    private void runGuarded(Runnable task) {
+    /// Returns whether the task succeeded.
+    private boolean runGuarded(Runnable task) {
         try {
             task.run();
+            return true;
         } catch (LogException e) {
             onLogFailure(e);
+            return false;
         }
     }
 
@@ -723,7 +724,7 @@ public final class DataDirectory implements AutoCloseable {
         return refused;
     }
 
-    private void onPartitionOpened() {
+    private void onPartitionActivated() {
         ticks.wake();
         checkpoints.wake();
     }
@@ -731,30 +732,37 @@ public final class DataDirectory implements AutoCloseable {
     private void checkpoint() {
         // Set before writing, so that the removal of the last partition is followed by one more
         // checkpoint.
-        isCheckpointed = partitions.isEmpty();
-        runGuarded(directory::checkpoint);
-        runGuarded(this::checkpointHighWatermarks);
-        runGuarded(this::checkpointReconciledEpochs);
+        isCheckpointed = partitions.isEmpty() && partitions.activity().isEmpty();
+        var active = partitions.activity().list();
+        partitions.repairs().onActive(active);
+        var logs = active.stream().map(LocalPartition::log).toList();
+        boolean isComplete = runGuarded(() -> directory.checkpoint(logs));
+        isComplete &= runGuarded(this::checkpointHighWatermarks);
+        isComplete &= tryCheckpointReconciledEpochs(active);
+        maintenance.onCheckpoint(isComplete);
+        runGuarded(this::checkSpace);
     }
 
-    private synchronized void checkpointReconciledEpochs() {
+    private synchronized boolean tryCheckpointReconciledEpochs(List<LocalPartition> changed) {
         try {
-            for (var partition : partitions.openPartitions()) {
+            for (var partition : changed) {
                 if (!failed.get()) {
                     partition.log().checkpointReconciledEpoch();
                 }
             }
+            return true;
         } catch (LogException.MissingFileException | LogException.DiskFullException e) {
             LOG.debug(
                     "Failed to write a reconciled-epoch file; retrying at the next checkpoint", e);
+        } catch (LogException e) {
+            onLogFailure(e);
         }
+        return false;
     }
 
     private void checkpointHighWatermarks() {
-        var current = partitions.highWatermarks();
-        if (!failed.get() && !current.equals(highWatermarksWritten)) {
-            highWatermarks.write(current);
-            highWatermarksWritten = current;
+        if (!failed.get()) {
+            highWatermarks.checkpoint();
         }
     }
 
@@ -771,8 +779,8 @@ public final class DataDirectory implements AutoCloseable {
         var clean =
                 PartitionShutdown.await(
                         "partitions to finish opening", partitions.closeLazyPartitions());
-        runGuarded(this::checkpointReconciledEpochs);
         var open = partitions.openPartitions();
+        var _ = tryCheckpointReconciledEpochs(open);
         clean &= PartitionShutdown.close(open, threads.recovery());
         clean &= !partitions.hasOffline();
         clean &= open.stream().allMatch(partition -> partition.log().failure().isEmpty());

@@ -8,7 +8,6 @@ import dev.weir.log.DiskAdmission;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
 import dev.weir.log.recovery.TornTailException;
-import dev.weir.mailbox.OutputCork;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionStatus.Fault;
 import dev.weir.replica.ReplicaSalvage;
@@ -69,7 +68,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private final LogDirectory directory;
     private final PartitionContext context;
     private final Executor recovery;
-    private final TickPacer tickPacer = new TickPacer();
+    private final ActivePartitions activity;
 
     /// The high watermarks read from the checkpoint at startup, except those of partitions whose
     /// files are gone.
@@ -129,10 +128,10 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private int lastCheckedVersion;
 
     /// @param version the value of `changes` when the list was built
-    private record OpenPartitionsCache(int version, List<LocalPartition> partitions) {}
+    private record OpenPartitionsCache(
+            int version, List<LocalPartition> partitions, List<TopicIdPartition> offline) {}
 
     private final StrayPartitionTracker strays;
-    private final Runnable onOpened;
 
     /// The metadata offset of this incarnation's registration. Older images are rejected.
     private volatile long registeredOffset = Long.MAX_VALUE;
@@ -148,14 +147,14 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private boolean awaitsVerification;
 
     /// @param highWatermarks the checkpointed high watermarks
-    /// @param onOpened called after each partition is opened
+    /// @param onActivated called when a partition is opened or is no longer idle; must not block
     DirectoryPartitionRegistry(
             LogDirectory directory,
             PartitionContext context,
             StorageExecutors threads,
             Map<TopicIdPartition, Long> highWatermarks,
             StrayPartitionTracker strays,
-            Runnable onOpened) {
+            Runnable onActivated) {
         this.directory = directory;
         this.context = context;
         this.initialCopies =
@@ -167,9 +166,25 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         this.recovery = threads.recovery();
         this.highWatermarks = new ConcurrentHashMap<>(highWatermarks);
         this.strays = strays;
-        this.onOpened = onOpened;
+        this.activity = new ActivePartitions(this::isRegistered, onActivated);
         this.quarantine = new QuarantineManager(directory, context);
         this.repairs = new LogRepairManager(directory, this, quarantine, context, threads.repair());
+        directory.setCorruptionListener(this::onCorruption);
+    }
+
+    private void onCorruption(TopicIdPartition id) {
+        if (open.get(id) instanceof LocalPartition partition) {
+            activity.activate(partition);
+        }
+    }
+
+    ActivePartitions activity() {
+        return activity;
+    }
+
+    /// Returns whether lookups find this instance of its partition.
+    boolean isRegistered(LocalPartition partition) {
+        return partition.equals(open.get(partition.id()));
     }
 
     LogRepairManager repairs() {
@@ -208,6 +223,18 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     @Override
     public Collection<Partition> all() {
         return Collections.unmodifiableCollection(open.values());
+    }
+
+    @Override
+    public Collection<Partition> active() {
+        var partitions = new ArrayList<Partition>(activity.list());
+        openCache()
+                .offline()
+                .forEach(
+                        id ->
+                                find(id).filter(OfflinePartition.class::isInstance)
+                                        .ifPresent(partitions::add));
+        return partitions;
     }
 
     @Override
@@ -434,7 +461,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         var opened = openOrOffline(next);
         start(next, opened, () -> {});
         lazyPartition.onOpened(opened, () -> replace(lazyPartition, opened));
-        onOpened.run();
     }
 
     private void publish(TopicIdPartition id, Partition opened) {
@@ -450,7 +476,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     /// Opens some of the unused partitions that have files, because retention must apply to them
     /// too.
-    private void openSomeLazyPartitions() {
+    void openSomeLazyPartitions() {
         lazy().stream()
                 .filter(LazyPartition::hasFiles)
                 .limit(MAX_LAZY_OPENS_PER_CHECK)
@@ -481,10 +507,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     private Activation openPartition(ReplicaAssignmentChange.Assigned next) {
         var opened = openOrOffline(next);
-        return () -> {
-            start(next, opened, () -> publish(next.id(), opened));
-            onOpened.run();
-        };
+        return () -> start(next, opened, () -> publish(next.id(), opened));
     }
 
     private Partition openOrOffline(ReplicaAssignmentChange.Assigned next) {
@@ -561,6 +584,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     private void start(ReplicaAssignmentChange.Assigned next, Partition opened, Runnable publish) {
         if (opened instanceof LocalPartition local) {
+            activity.add(local);
             local.start(next.assignment(), next.config(), next.logConfig(), publish);
             // The partition was not notified of a directory failure that happened before it was
             // published.
@@ -778,58 +802,9 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         return open.isEmpty();
     }
 
-    /// Queues a tick for each partition that needs one. Only the timer's thread may call it.
-    void tick() {
-        if (!tickPacer.isDue(context.clocks().monotonicMs())) {
-            return;
-        }
-        var due = openPartitions().stream().filter(LocalPartition::wantsTicks).toList();
-        if (!due.isEmpty()) {
-            tickPacer.onQueued();
-            // One task serves all partitions, so that their messages share frames.
-            context.threads().workers().execute(() -> runTicks(due));
-        }
-    }
-
-    private void runTicks(List<LocalPartition> due) {
-        long startMs = context.clocks().monotonicMs();
-        tickPacer.onStarted(startMs);
-        OutputCork.forEach(due, LocalPartition::tickInline);
-        tickPacer.onFinished(due.size(), startMs, context.clocks().monotonicMs());
-    }
-
-    /// Starts retention and compaction for the directory's partitions.
-    void clean() {
-        openPartitions().forEach(LocalPartition::clean);
-        openSomeLazyPartitions();
-    }
-
-    /// See [LocalPartition#checkCompaction].
-    void checkCompaction() {
-        openPartitions().forEach(LocalPartition::checkCompaction);
-    }
-
-    /// See [DataDirectories#dueCompactions].
-    List<CompactionStatus> dueCompactions() {
-        var due = new ArrayList<CompactionStatus>();
-        openPartitions()
-                .forEach(
-                        partition -> {
-                            long bytes = partition.compactionBacklog().bytes();
-                            if (bytes > 0) {
-                                due.add(
-                                        new CompactionStatus(
-                                                partition.id(),
-                                                bytes,
-                                                partition.isCompactionBehind()));
-                            }
-                        });
-        return due;
-    }
-
-    /// See [LocalPartition#refreshFollowerHeadroom].
-    void refreshFollowerHeadroom() {
-        openPartitions().forEach(LocalPartition::refreshFollowerHeadroom);
+    /// Returns a number that changes whenever a partition has been opened or removed.
+    int version() {
+        return changes.get();
     }
 
     /// Deletes expired stray partitions. Blocks on the disk.
@@ -862,6 +837,10 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     }
 
     List<LocalPartition> openPartitions() {
+        return openCache().partitions();
+    }
+
+    private OpenPartitionsCache openCache() {
         // Cached, because timers call this many times a second.
         var cached = cachedOpen;
         var count = changes.get();
@@ -872,9 +851,13 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
                             open.values().stream()
                                     .filter(LocalPartition.class::isInstance)
                                     .map(LocalPartition.class::cast)
+                                    .toList(),
+                            open.values().stream()
+                                    .filter(OfflinePartition.class::isInstance)
+                                    .map(Partition::id)
                                     .toList());
             cachedOpen = cached;
         }
-        return cached.partitions();
+        return cached;
     }
 }

@@ -53,9 +53,14 @@ public final class DirectoryScrubber implements AutoCloseable {
     /// The interval of the check for segments that are due for a scan.
     private static final long SCAN_CHECK_MS = 60_000;
 
+    /// The number of checks in each [Rate#intervalMs] that include the idle partitions.
+    private static final int FULL_CHECKS_PER_INTERVAL = 200;
+
+    private static final long MAX_FULL_CHECK_MS = TimeUnit.HOURS.toMillis(1);
+
     private static final long CLOSE_TIMEOUT_SECONDS = 10;
 
-    private final Supplier<List<LocalPartition>> partitions;
+    private final DirectoryPartitionRegistry partitions;
     private final Consumer<LogException> onLogFailure;
     private final LongSupplier nowMs;
     private final Rate rate;
@@ -69,6 +74,10 @@ public final class DirectoryScrubber implements AutoCloseable {
     private final LongAdder corruptRanges = new LongAdder();
     private final LongAdder repairedRanges = new LongAdder();
     private volatile boolean isClosed;
+
+    // Used only by the scan thread.
+    private long nextFullCheckMs = Long.MIN_VALUE;
+    private long checkpointsAtLastCheck;
 
     /// The rate limits of the scrubber.
     ///
@@ -85,11 +94,10 @@ public final class DirectoryScrubber implements AutoCloseable {
     /// @param sinceMs when the segment was last scanned, or first seen if it has not been scanned
     private record ScanState(long sinceMs, boolean isScanned) {}
 
-    /// @param partitions supplies the open partitions
     /// @param onLogFailure called when a scan fails
     /// @param nowMs the monotonic clock
     DirectoryScrubber(
-            Supplier<List<LocalPartition>> partitions,
+            DirectoryPartitionRegistry partitions,
             Consumer<LogException> onLogFailure,
             LongSupplier nowMs,
             Rate rate,
@@ -148,7 +156,7 @@ public final class DirectoryScrubber implements AutoCloseable {
 
     /// A scan skips the segments of a closed log, and reads a deleted file that is still open.
     private boolean isIntact(LocalPartition partition) {
-        return partitions.get().contains(partition)
+        return partitions.isRegistered(partition)
                 && !partition.log().scrub().isCorrupt()
                 && partition.log().findLostFile().isEmpty();
     }
@@ -170,7 +178,7 @@ public final class DirectoryScrubber implements AutoCloseable {
 
     /// Returns the number of partitions whose local log is currently known to be corrupt.
     public long corruptPartitions() {
-        return partitions.get().stream().filter(one -> one.log().scrub().isCorrupt()).count();
+        return partitions.activity().matching(one -> one.log().scrub().isCorrupt()).size();
     }
 
     /// Returns the longest time in milliseconds that a segment has gone without a scan, or 0 if
@@ -182,7 +190,7 @@ public final class DirectoryScrubber implements AutoCloseable {
 
     private void repair() {
         retryAtMs.values().removeIf(atMs -> atMs <= nowMs.getAsLong());
-        for (var partition : partitions.get()) {
+        for (var partition : partitions.activity().list()) {
             if (partition.log().scrub().isCorrupt()
                     && !retryAtMs.containsKey(partition.id())
                     && !tryRepair(partition)) {
@@ -223,7 +231,11 @@ public final class DirectoryScrubber implements AutoCloseable {
         long now = nowMs.getAsLong();
         var due = new ArrayList<DueSegment>();
         var present = new HashMap<SegmentKey, ScanState>();
-        for (var partition : partitions.get()) {
+        boolean isFull = now >= nextFullCheckMs;
+        long since = checkpointsAtLastCheck;
+        checkpointsAtLastCheck = partitions.activity().checkpointCount();
+        for (var partition :
+                isFull ? partitions.openPartitions() : partitions.activity().activeSince(since)) {
             for (var baseOffset : partition.log().scrub().settledSegments()) {
                 var key = new SegmentKey(partition.id(), baseOffset);
                 var last = scanStates.computeIfAbsent(key, _ -> new ScanState(now, false));
@@ -233,8 +245,12 @@ public final class DirectoryScrubber implements AutoCloseable {
                 }
             }
         }
-        scanStates.keySet().retainAll(present.keySet());
-        unrepaired.keySet().retainAll(present.keySet());
+        if (isFull) {
+            nextFullCheckMs =
+                    now + Math.min(MAX_FULL_CHECK_MS, rate.intervalMs() / FULL_CHECKS_PER_INTERVAL);
+            scanStates.keySet().retainAll(present.keySet());
+            unrepaired.keySet().retainAll(present.keySet());
+        }
         due.sort(
                 Comparator.comparing((DueSegment one) -> one.state.isScanned)
                         .thenComparingLong(one -> one.state.sinceMs));

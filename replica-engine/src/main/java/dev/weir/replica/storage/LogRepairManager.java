@@ -36,14 +36,10 @@ import java.util.function.IntFunction;
 /// that were deleted or replaced while the log was open, replaces logs that corruption has taken
 /// offline, and runs the local steps of a partition salvage.
 ///
-/// Thread-safe, except that [#checkFiles] must be called by only one thread.
+/// Thread-safe.
 final class LogRepairManager implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogRepairManager.class);
-
-    /// The number of segments after which a file check stops. The next check continues with the
-    /// next partition.
-    private static final int SEGMENTS_PER_CHECK = 10_000;
 
     private static final int MAX_CACHED_SCANS = 16;
     private static final long CLOSE_TIMEOUT_SECONDS = 10;
@@ -60,7 +56,7 @@ final class LogRepairManager implements AutoCloseable {
     private final LinkedHashMap<TopicIdPartition, List<SalvageableLog>> scans =
             new LinkedHashMap<>();
 
-    private int nextToCheck;
+    private final FileCheckScheduler fileChecks;
     private volatile boolean isClosed;
 
     LogRepairManager(
@@ -74,30 +70,36 @@ final class LogRepairManager implements AutoCloseable {
         this.directory = directory;
         this.partitions = partitions;
         this.context = context;
+        this.fileChecks = new FileCheckScheduler(directory, partitions);
     }
 
     /// Takes the partitions whose files are lost offline, and starts to restore them. Also starts
     /// to replace the logs that have failed because they are corrupt. Blocks on the disk.
     void checkFiles() {
-        var all = partitions.openPartitions();
-        for (int i = 0, segments = 0; i < all.size() && segments < SEGMENTS_PER_CHECK; i++) {
-            nextToCheck = (nextToCheck + 1) % all.size();
-            var partition = all.get(nextToCheck);
-            segments += partition.log().segments().size();
-            var lost = partition.log().findLostFile();
-            if (lost.isPresent() && !isClosed && restoring.add(partition)) {
-                var reason = lost.get() + " was deleted, replaced or truncated by another process";
-                LOG.atError()
-                        .addKeyValue("partition", partition.id())
-                        .log("The replica is offline until its log is restored: {}", reason);
-                partition.onDirectoryFailed(reason);
-                executor.execute(() -> restore(partition, reason));
-            }
-            var corruption = partition.fatalCorruption();
-            if (corruption.isPresent() && !isClosed && restoring.add(partition)) {
-                executor.execute(() -> replace(partition, corruption.get()));
-            }
+        fileChecks.runRound(this::checkFilesOf);
+    }
+
+    /// See [FileCheckScheduler#pollAll].
+    void onActive(List<LocalPartition> active) {
+        fileChecks.pollAll(active);
+    }
+
+    /// Returns whether no file is lost.
+    private boolean checkFilesOf(LocalPartition partition) {
+        var lost = partition.log().findLostFile();
+        if (lost.isPresent() && !isClosed && restoring.add(partition)) {
+            var reason = lost.get() + " was deleted, replaced or truncated by another process";
+            LOG.atError()
+                    .addKeyValue("partition", partition.id())
+                    .log("The replica is offline until its log is restored: {}", reason);
+            partition.onDirectoryFailed(reason);
+            executor.execute(() -> restore(partition, reason));
         }
+        var corruption = partition.fatalCorruption();
+        if (corruption.isPresent() && !isClosed && restoring.add(partition)) {
+            executor.execute(() -> replace(partition, corruption.get()));
+        }
+        return lost.isEmpty();
     }
 
     /// Treats the log like one that cannot be opened. Reopening it would not do, because recovery
@@ -323,7 +325,12 @@ final class LogRepairManager implements AutoCloseable {
     /// Cancels a salvage and waits for a restore, for up to 10 seconds.
     @Override
     public void close() {
+        if (isClosed) {
+            return;
+        }
         isClosed = true;
+        // A check may be waiting for a hung disk.
+        executor.execute(fileChecks::close);
         executor.shutdown();
         try {
             if (!executor.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {

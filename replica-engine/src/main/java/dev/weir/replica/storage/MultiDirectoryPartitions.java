@@ -105,6 +105,13 @@ final class MultiDirectoryPartitions implements PartitionRegistry {
     }
 
     @Override
+    public Collection<Partition> active() {
+        var active = new ArrayList<>(unavailable.values());
+        directories.values().forEach(directory -> active.addAll(directory.active()));
+        return active;
+    }
+
+    @Override
     public void apply(long metadataOffset, List<ReplicaAssignmentChange> changes) {
         var changesByDirectory = new LinkedHashMap<UUID, List<ReplicaAssignmentChange>>();
         if (!hasAppliedImage) {

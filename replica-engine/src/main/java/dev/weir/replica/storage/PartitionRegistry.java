@@ -24,6 +24,14 @@ public interface PartitionRegistry {
     /// Returns all replicas on this node, in no particular order.
     Collection<Partition> all();
 
+    /// Returns the replicas that are not idle, in no particular order. They include every replica
+    /// that has a fault, has unflushed records, leads with uncommitted records, is ahead of its
+    /// leader, or has processed an event within the last nine seconds. Periodic tasks must use this
+    /// method instead of [#all].
+    default Collection<Partition> active() {
+        return all();
+    }
+
     /// Opens, updates and removes partitions to match the metadata. Opens new partitions in
     /// parallel and blocks until that is done. A partition that cannot be opened is registered as
     /// offline.
