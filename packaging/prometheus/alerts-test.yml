@@ -339,6 +339,19 @@ tests:
             exp_annotations:
               runbook: docs/guides/runbook.md#weirgcoverloaded
               summary: 'Node 2 spends too much time in garbage collection pauses'
+  - name: WeirLimitNearlyReached
+    interval: 1m
+    input_series:
+      - {series: 'weir_cluster_findings{job="weir",instance="node-1",code="LIMIT_NEARLY_REACHED",severity="degraded",node="2"}', values: '_ 1x80'}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: WeirLimitNearlyReached, exp_alerts: []}
+      - eval_time: 8m
+        alertname: WeirLimitNearlyReached
+        exp_alerts:
+          - exp_labels: {severity: warning, job: weir, node: '2'}
+            exp_annotations:
+              runbook: docs/guides/runbook.md#weirlimitnearlyreached
+              summary: 'Node 2 uses 80% or more of one of its limits'
   - name: WeirConnectionsRejected
     interval: 1m
     input_series:

@@ -181,6 +181,13 @@ groups:
         annotations:
           summary: 'Node {{ $labels.node }} spends too much time in garbage collection pauses'
           runbook: docs/guides/runbook.md#weirgcoverloaded
+      - alert: WeirLimitNearlyReached
+        expr: max by (job, node) (weir_cluster_findings{code="LIMIT_NEARLY_REACHED"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Node {{ $labels.node }} uses 80% or more of one of its limits'
+          runbook: docs/guides/runbook.md#weirlimitnearlyreached
       - alert: WeirConnectionsRejected
         expr: increase(weir_connection_rejections_total[5m]) > 0
         labels: {severity: warning}
@@ -190,7 +197,7 @@ groups:
       - alert: WeirClusterDegraded
         expr: >-
           max by (job, code, node) (weir_cluster_findings{severity="degraded",
-          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED"}) > 0
+          code!~"NODE_DOWN|PARTITIONS_UNDER_REPLICATED|REASSIGNMENTS_BLOCKED|POSSIBLE_DATA_LOSS|QUORUM_RECOVERED|REPLICAS_AHEAD|DISK_NEARLY_FULL|NODE_STALLED|REPLICAS_CORRUPT|GROUP_LAGGING|GROUP_WITHOUT_MEMBERS|CLOCK_UNRELIABLE|CERTIFICATE_EXPIRING|GC_OVERLOADED|LIMIT_NEARLY_REACHED"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

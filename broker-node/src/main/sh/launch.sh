@@ -6,6 +6,8 @@ kind=cli
 # The smallest memory limit for a node, and the least that it needs outside the heap; see docs/guides/memory.md.
 min_limit_mib=512
 off_heap_mib=256
+# The largest heap that a node gets by default. A full garbage collection of a larger one could outlast its session.
+max_default_heap_mib=8192
 # Below this CPU limit, a node runs without the optimizing compiler; see docs/guides/sizing.md.
 min_optimizing_millicores=250
 
@@ -81,14 +83,34 @@ check_limit() {
             "to at least $min_limit_mib MiB"
 }
 
+# default_heap MIN_MIB MEMORY_MIB   sets heap to an eighth of the memory, which leaves most of it to the page cache.
+default_heap() {
+    share_mib=$(($2 / 8 < max_default_heap_mib ? $2 / 8 : max_default_heap_mib))
+    heap=$((share_mib > $1 ? share_mib : $1))m
+}
+
+# Sets machine_mib to the machine's memory, or to 0 if it is unknown.
+read_machine_memory() {
+    read -r _ kib _ </proc/meminfo || kib=0
+    machine_mib=$((kib >> 10))
+} 2>/dev/null
+
 size_server_heap() {
     [ "$heap_mib" -ge 64 ] || fail "WEIR_HEAP='$heap' is too small for a node; use at least 64m"
     read_limit
-    [ -n "$limit_mib" ] || return 0
+    read_machine_memory
+    # A limit above the machine's memory has no effect.
+    if [ "$machine_mib" -gt 0 ] && [ "${limit_mib:-0}" -gt "$machine_mib" ]; then limit_mib=; fi
+    if [ -z "$limit_mib" ]; then
+        # Other processes may share the machine, so the default heap grows only when the node needs it.
+        initial_heap=$heap
+        [ -n "${WEIR_HEAP-}" ] || default_heap "$heap_mib" "$machine_mib"
+        return 0
+    fi
     check_limit
     if [ -z "${WEIR_HEAP-}" ]; then
         # Direct buffers may grow as large as the heap. The last third is for the JVM and the page cache.
-        heap=$((limit_mib / 3 < 2048 ? limit_mib / 3 : 2048))m
+        default_heap $((limit_mib / 3 < 2048 ? limit_mib / 3 : 2048)) "$limit_mib"
     elif [ $((heap_mib + off_heap_mib)) -gt "$limit_mib" ]; then
         fail "WEIR_HEAP='$heap' does not fit into the memory limit of $limit_mib MiB, because a node needs at least" \
             "$off_heap_mib MiB outside the heap; unset or lower WEIR_HEAP, or raise the limit"
@@ -131,6 +153,7 @@ case ${1-} in
         ;;
 esac
 heap=${WEIR_HEAP:-$heap}
+initial_heap=
 parse_heap
 # If WEIR_JVM_OPTS sets a heap size, set none here: the JVM does not start with an -Xmx below our -Xms, and our -Xmx
 # would override a RAM percentage.
@@ -141,7 +164,7 @@ case ${WEIR_JVM_OPTS-} in
             server) size_server_heap ;;
             dev) size_dev_heap ;;
         esac
-        [ $kind = cli ] || jvm="-Xms$heap $jvm"
+        [ $kind = cli ] || jvm="-Xms${initial_heap:-$heap} $jvm"
         jvm="-Xmx$heap $jvm"
         ;;
 esac

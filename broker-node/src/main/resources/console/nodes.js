@@ -78,6 +78,37 @@ function LargestOwners({ nodes }) {
       <tbody>${rows.slice(0, MAX_OWNERS).map(toRow)}</tbody></table></section>`;
 }
 
+const WARNING_SHARE = 0.8;
+
+// Returns each limit as it is on the node that is closest to it, the monitored limits first.
+function fullestLimits(nodes) {
+  const byName = new Map();
+  for (const { nodeId, limits = [] } of nodes) {
+    for (const each of limits) {
+      const share = Number(each.used || 0) / Number(each.limit || 1);
+      if (share > (byName.get(each.name)?.share ?? -1)) byName.set(each.name, { ...each, nodeId, share });
+    }
+  }
+  return [...byName.values()].sort((a, b) => !a.monitored - !b.monitored);
+}
+
+function LimitRow({ name, nodeId, unit, used = 0, limit = 0, share, monitored, remedy }) {
+  const format = unit === "LIMIT_UNIT_BYTES" ? size : count;
+  const percent = `${Math.floor(100 * share)}%`;
+  return html`<tr><th scope="row" class="fill" title=${name}>${name}</th><td class="n">${nodeId}</td><td class="n wide-only">${format(Number(used))}</td><td class="n">${format(Number(limit))}</td>
+    <td class="n">${monitored && share >= WARNING_SHARE ? html`<${Status} kind="degraded">${percent}</>` : percent}</td><td class="wide-only">${remedy}</td></tr>`;
+}
+
+function Limits({ nodes }) {
+  const [showsAll, setShowsAll] = useState(false);
+  const rows = fullestLimits(nodes).filter(row => showsAll || row.monitored);
+  const unknown = nodes.filter(each => !each.limits).map(each => each.nodeId);
+  return html`<section class="panel"><header><h2>Limits</h2> <small>${unknown.length ? `unknown on ${unknown.length === 1 ? "node" : "nodes"} ${formatList(unknown)}` : "on the fullest node"}</small>
+    <button class="link" onClick=${() => setShowsAll(!showsAll)}>${showsAll ? "Hide" : "Show"} caches and buffers</button></header>
+    <table><thead><tr><th class="fill">Name</th><th class="n">Node</th><th class="n wide-only">Used</th><th class="n">Limit</th><th class="n">Use</th><th class="wide-only">Remedy</th></tr></thead>
+      <tbody>${rows.map(row => html`<${LimitRow} key=${row.name} ...${row}/>`)}</tbody></table></section>`;
+}
+
 export function Nodes({ health }) {
   const { data, error, atMs, refresh } = useCall("ClusterStatusService/DescribeNodes"),
     nodes = data?.nodes || [],
@@ -115,6 +146,7 @@ export function Nodes({ health }) {
     <div class="cols half"><${Quorum} health=${health}/>
       <section class="panel"><header><h2>Versions</h2> <small>${versions.length === 1 ? "same on all nodes" : versions.length ? "mixed versions" : ""}</small></header>
         <table><thead><tr><th>Version</th><th>Nodes</th></tr></thead><tbody>${versions.map(each => html`<tr><th scope="row">${each}</th><td>${formatList(nodes.filter(n => n.version === each).map(n => n.nodeId))}</td></tr>`)}</tbody></table></section></div>
+    <${Limits} nodes=${members}/>
     <${LargestOwners} nodes=${members}/>
     ${isDecommissioning && html`<${Decommission} nodes=${members} onClose=${() => setDecommissioning(false)}/>`}
     ${

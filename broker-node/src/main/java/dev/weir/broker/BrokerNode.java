@@ -29,8 +29,6 @@ import dev.weir.broker.limits.NodeProbes;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.RequestScheduler;
 import dev.weir.broker.limits.ResourceUsageRegistry;
-import dev.weir.broker.limits.SegmentMemory;
-import dev.weir.broker.limits.TopicMemory;
 import dev.weir.broker.logging.Logging;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.DirectoryOriginCheck;
@@ -353,7 +351,9 @@ public final class BrokerNode implements AutoCloseable {
         warnIfOlderCopy(data, metadata);
         startThrottles(throttles, source);
         NodeGauges.registerProducerState(metrics, producerState);
-        resourceUsage.register(() -> producerState.usage(source.image().security()::userNames));
+        // Idle producers are evicted only near the limit, so high usage is normal.
+        resourceUsage.registerWithoutWarning(
+                () -> producerState.usage(source.image().security()::userNames));
         var loop = loops.workers().next();
         var replication = startReplication(data, links, metadata, loop);
         var peerClient = new PeerClient(peerChannels(metadata.channels(), replication));
@@ -430,9 +430,8 @@ public final class BrokerNode implements AutoCloseable {
             NodeProbes probes) {
         var listeners =
                 new NodeListeners(config, loops, state, authentication, metrics, tls, audit);
-        shutdown.add(
-                Component.INTERNAL_LISTENER,
-                listeners.openInternalListener(internalServices, clientServices)::close);
+        var internal = listeners.openInternalListener(internalServices, clientServices);
+        shutdown.add(Component.INTERNAL_LISTENER, internal::close);
         listeners
                 .openMetricsEndpoint(clientServices.access(), probes)
                 .ifPresent(endpoint -> shutdown.add(Component.METRICS_ENDPOINT, endpoint::close));
@@ -442,6 +441,9 @@ public final class BrokerNode implements AutoCloseable {
                 listeners.openClientListener(
                         clientServices, console.map(EmbeddedConsole::server).orElse(null));
         shutdown.add(Component.LISTENER, server::close);
+        new LimitWiring(config, resourceUsage, required(metadataAccess).source()::image)
+                .registerConnections(server.admission(), internal.admission());
+        resourceUsage.registerLimit(clientServices.metadataReads()::watchUsage);
         server.serveProbes(probes);
         probes.onListenersOpen();
     }
@@ -577,15 +579,7 @@ public final class BrokerNode implements AutoCloseable {
         shutdown.add(Component.GROUPS, groups::close);
         resourceUsage.register(groupMemory::usage);
         resourceUsage.register(groupMemory::fullestPartition);
-        int maxReplicas = MemoryLimits.of(config).maxReplicas();
-        resourceUsage.register(
-                () -> TopicMemory.usage(metadata.image().topics(), config.nodeId(), maxReplicas));
-        resourceUsage.register(
-                () ->
-                        SegmentMemory.usage(
-                                data.partitions().all(),
-                                metadata.image().topics(),
-                                MemoryLimits.segmentBytes()));
+        new LimitWiring(config, resourceUsage, metadata::image).registerStoredState(data);
         var identity =
                 new ServerIdentity(
                         config.clusterId(),

@@ -14,6 +14,7 @@ import dev.weir.broker.status.ClusterStatusService;
 import dev.weir.broker.status.DiskShareMonitor;
 import dev.weir.broker.status.DiskShortageMonitor;
 import dev.weir.broker.status.DiskSpaceReader;
+import dev.weir.broker.status.LimitMonitor;
 import dev.weir.broker.status.LocalNodeReporter;
 import dev.weir.broker.status.NodeSymptomSampler;
 import dev.weir.broker.status.OutageStartTracker;
@@ -50,6 +51,9 @@ record ClusterStatusWiring(
         var owners = new ResourceOwnerMonitor(dependencies.resourceUsage());
         owners.start(timers);
         dependencies.problems().addSource(owners::problem);
+        var limits = new LimitMonitor(dependencies.resourceUsage());
+        dependencies.problems().addSource(limits::problem);
+        NodeGauges.registerLimits(dependencies.metrics(), limits);
         var shortages =
                 new DiskShortageMonitor(
                         directories(dependencies.config()),

@@ -7,6 +7,7 @@ import dev.weir.broker.config.ConfigException;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.grpc.GrpcServer;
 import dev.weir.broker.limits.ApiLimits;
+import dev.weir.broker.limits.HeapScale;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.log.LogDirectoryConfig;
@@ -30,18 +31,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /// Derives the configuration objects of the individual components (storage, quorum, listeners,
 /// groups) from the node's [BrokerConfig].
 final class ComponentConfigs {
 
-    private static final int READER_THREADS = 2;
+    private static final int MIN_READER_THREADS = 2;
 
     /// The maximum number of concurrent calls on a connection from another node, which may forward
     /// one call for each of its clients' streams.
-    private static final int MAX_INTERNAL_CALLS = 16_384;
+    private static final int MAX_INTERNAL_CALLS = HeapScale.of(16_384);
 
-    private static final FileDescriptorBudget DESCRIPTORS = FileDescriptorBudget.ofThisProcess();
+    static final FileDescriptorBudget DESCRIPTORS = FileDescriptorBudget.ofThisProcess();
 
     /// The default credit of a produce stream, unless one message may be larger.
     private static final long PRODUCE_CREDIT_BYTES = 4 << 20;
@@ -79,7 +81,7 @@ final class ComponentConfigs {
                 config.clusterId(),
                 config.nodeId(),
                 config.workerThreads(),
-                READER_THREADS,
+                Math.max(MIN_READER_THREADS, config.workerThreads()),
                 config.get(BrokerConfigKey.FLUSH_THREADS),
                 config.workerThreads(),
                 PartitionContext.MAX_BATCH_BYTES,
@@ -87,6 +89,7 @@ final class ComponentConfigs {
                 config.get(BrokerConfigKey.LOG_RETENTION_CHECK_INTERVAL_MS),
                 LogDirectoryConfig.DEFAULT
                         .withMaxOpenFiles(DESCRIPTORS.logFiles())
+                        .withMaxMappings(MappingLimit.ofThisProcess())
                         .withMaxSegmentHeapBytes(MemoryLimits.segmentBytes())
                         .withMaxOffsetMapBytes(MemoryLimits.offsetMapBytes()),
                 new DirectoryScrubber.Rate(
@@ -161,8 +164,16 @@ final class ComponentConfigs {
                         controller.maxWaitingCommands(),
                         controller.defaultPartitions(),
                         controller.maxPartitionsPerBatch(),
-                        MemoryLimits.of(config).maxReplicas(),
+                        defaultMaxReplicas(config),
                         /* verifiesRemainingReplica= */ true));
+    }
+
+    /// Returns the replica limit for a node that has not reported one. Its heap is unknown, so the
+    /// limit does not exceed that of earlier versions.
+    static int defaultMaxReplicas(BrokerConfig config) {
+        return Math.min(
+                MemoryLimits.of(config).maxReplicas(),
+                ControllerSettings.DEFAULT.maxReplicasPerBroker());
     }
 
     static ControllerCommand.RegisterBroker registration(
@@ -182,7 +193,8 @@ final class ComponentConfigs {
                 start.recentIncarnations(),
                 start.stale(),
                 start.offline(),
-                start.tornJournals());
+                start.tornJournals(),
+                OptionalInt.of(MemoryLimits.of(config).maxReplicas()));
     }
 
     /// Returns `grpc.max.message.bytes`, or less if the heap is too small for it.

@@ -3,6 +3,8 @@ package dev.weir.broker;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 
+import dev.weir.broker.limits.HeapScale;
+
 import java.lang.management.ManagementFactory;
 
 /// Divides the process's file descriptor limit (`ulimit -n`) among log files, connections from
@@ -20,16 +22,16 @@ record FileDescriptorBudget(int logFiles, int nodeConnections, int clientConnect
 
     private static final int MAX_RESERVED = 512;
 
-    /// A higher limit would not help, because the files in active use already fit.
+    /// This maximum and the next are for a heap of 512 MiB, and grow with it.
     private static final int MAX_LOG_FILES = 8_192;
 
     private static final int MAX_NODE_CONNECTIONS = 1_024;
 
     /// Divides a limit of `limit` file descriptors.
-    static FileDescriptorBudget of(long limit) {
+    static FileDescriptorBudget of(long limit, long heapBytes) {
         var available = limit - Math.min(MAX_RESERVED, limit / 8);
-        var logFiles = clamp(available / 2, MAX_LOG_FILES);
-        var nodeConnections = clamp(available / 8, MAX_NODE_CONNECTIONS);
+        var logFiles = clamp(available / 2, HeapScale.of(MAX_LOG_FILES, heapBytes));
+        var nodeConnections = clamp(available / 8, HeapScale.of(MAX_NODE_CONNECTIONS, heapBytes));
         return new FileDescriptorBudget(
                 logFiles,
                 nodeConnections,
@@ -44,6 +46,7 @@ record FileDescriptorBudget(int logFiles, int nodeConnections, int clientConnect
         return of(
                 ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean os
                         ? os.getMaxFileDescriptorCount()
-                        : Integer.MAX_VALUE);
+                        : Integer.MAX_VALUE,
+                Runtime.getRuntime().maxMemory());
     }
 }

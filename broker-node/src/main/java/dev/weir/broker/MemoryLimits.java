@@ -203,6 +203,12 @@ record MemoryLimits(long heapBytes, long unitBytes) {
         return Math.min((long) replicas * TopicMemory.REPLICA_BYTES, maxReplicaBytes());
     }
 
+    /// Returns about how much heap connections may use beside `replicas` partition replicas. They
+    /// have low priority, and so get four fifths of a share of the parent.
+    long connectionBytes(int replicas) {
+        return (parentBytes(heapShares()) - replicaBytes(replicas)) / 5 * 4;
+    }
+
     /// A quarter of the parent always remains for requests.
     private long maxReplicaBytes() {
         return parentBytes(heapShares()) / 4 * 3;

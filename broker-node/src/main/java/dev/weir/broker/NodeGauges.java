@@ -11,6 +11,8 @@ import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.NodeMetric;
 import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.broker.status.LimitMonitor;
+import dev.weir.common.LimitUsage;
 import dev.weir.log.journal.Journal;
 import dev.weir.log.producer.ProducerStateBudget;
 import dev.weir.replica.CatchUpThrottles;
@@ -19,8 +21,13 @@ import dev.weir.replica.storage.CompactionStatus;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.DirectoryScrubber;
 
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -141,6 +148,32 @@ final class NodeGauges {
         var responses = budgets.clients().responses();
         metrics.gauge(NodeMetric.RESPONSE_MEMORY_USED, responses::usedBytes);
         metrics.count(NodeMetric.RESPONSE_MEMORY_REJECTIONS, responses::rejections);
+    }
+
+    static void registerLimits(NodeMetrics metrics, LimitMonitor monitor) {
+        var used = metrics.multiGauge(NodeMetric.LIMIT_USED);
+        var capacity = metrics.multiGauge(NodeMetric.LIMIT_CAPACITY);
+        metrics.beforeScrape(
+                () -> {
+                    var limits = monitor.limits();
+                    used.register(rows(limits, LimitUsage::used), true);
+                    capacity.register(rows(limits, LimitUsage::limit), true);
+                });
+    }
+
+    private static List<MultiGauge.Row<?>> rows(
+            List<LimitUsage> limits, ToLongFunction<LimitUsage> value) {
+        var rows = new ArrayList<MultiGauge.Row<?>>();
+        for (var limit : limits) {
+            var tags =
+                    Tags.of(
+                            "limit",
+                            limit.name(),
+                            "unit",
+                            limit.unit().name().toLowerCase(Locale.ROOT));
+            rows.add(MultiGauge.Row.of(tags, value.applyAsLong(limit)));
+        }
+        return rows;
     }
 
     static void registerGroups(NodeMetrics metrics, NodeGroupMemory memory) {

@@ -125,12 +125,12 @@ import java.util.stream.Stream;
 /// timers that they share.
 public final class ServiceWiring implements AutoCloseable {
 
-    private static final int ADMIN_THREADS = 2;
+    private static final int MIN_ADMIN_THREADS = 2;
     private static final int MAX_ADMIN_QUEUE_SIZE = 4_096;
 
-    /// Larger than the maximum number of watches. Each watch is queued at most once, as is the
-    /// partition count notifier.
-    private static final int MAX_WATCH_QUEUE_SIZE = 8 * MetadataReadService.MAX_WATCHES;
+    /// More than enough, because each watch is queued at most once, as is the partition count
+    /// notifier.
+    private static final int QUEUED_TASKS_PER_WATCH = 8;
 
     private final StreamTimer timers = new StreamTimer();
     private final OpenStreamRegistry streams = new OpenStreamRegistry();
@@ -242,8 +242,10 @@ public final class ServiceWiring implements AutoCloseable {
                         "encode",
                         dependencies.config().workerThreads(),
                         ApiLimits.MAX_WORKER_QUEUE_SIZE);
-        admin = pool("admin", ADMIN_THREADS, MAX_ADMIN_QUEUE_SIZE);
-        watchers = pool("watch", 1, MAX_WATCH_QUEUE_SIZE);
+        int adminThreads = Math.max(MIN_ADMIN_THREADS, dependencies.config().workerThreads() / 4);
+        admin = pool("admin", adminThreads, MAX_ADMIN_QUEUE_SIZE);
+        int maxWatches = dependencies.config().get(BrokerConfigKey.METADATA_WATCHES_MAX);
+        watchers = pool("watch", 1, QUEUED_TASKS_PER_WATCH * maxWatches);
         this.dependencies = dependencies;
         this.limits = limits;
         nodeId = dependencies.identity().nodeId();
@@ -275,7 +277,11 @@ public final class ServiceWiring implements AutoCloseable {
 
         metadataReads =
                 new MetadataReadService(
-                        dependencies.metadata(), access, configs, dependencies.partitions());
+                        dependencies.metadata(),
+                        access,
+                        configs,
+                        dependencies.partitions(),
+                        maxWatches);
         adminServices =
                 AdminServices.of(
                         dependencies.metadata(),

@@ -30,6 +30,7 @@ final class ClusterCommand extends Subcommand.Group {
                 new Subcommand("init", ClusterInitCommand::new),
                 new Subcommand("describe", Describe::new),
                 new Subcommand("health", HealthCommand::new),
+                new Subcommand("limits", LimitsCommand::new),
                 new Subcommand("usage", UsageCommand::new),
                 new Subcommand("connections", ConnectionsCommand::new),
                 new Subcommand("upgrade", UpgradeCommand::new),

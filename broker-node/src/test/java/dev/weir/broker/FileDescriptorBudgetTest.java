@@ -4,6 +4,7 @@ package dev.weir.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests how [FileDescriptorBudget] divides the process's file descriptors between log files and
@@ -13,11 +14,20 @@ class FileDescriptorBudgetTest {
     @ParameterizedTest
     @ValueSource(longs = {128, 1_024, 4_096, 20_000, 1L << 40})
     void sharesFitWithinLimitAndLeaveReserve(long limit) {
-        var shares = FileDescriptorBudget.of(limit);
+        var shares = FileDescriptorBudget.of(limit, 8L << 30);
 
         assertThat((long) shares.logFiles() + shares.nodeConnections() + shares.clientConnections())
                 .isLessThanOrEqualTo(limit - Math.min(512, limit / 8));
         assertThat(shares.logFiles()).isGreaterThanOrEqualTo(50);
         assertThat(shares.clientConnections()).isGreaterThanOrEqualTo(40);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"256, 8192, 1024", "2048, 32768, 4096"})
+    void sharesGrowWithTheHeap(long heapMib, int logFiles, int nodeConnections) {
+        var shares = FileDescriptorBudget.of(1_000_000, heapMib << 20);
+
+        assertThat(shares.logFiles()).isEqualTo(logFiles);
+        assertThat(shares.nodeConnections()).isEqualTo(nodeConnections);
     }
 }

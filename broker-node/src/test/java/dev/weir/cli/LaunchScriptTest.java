@@ -40,6 +40,7 @@ class LaunchScriptTest {
         Files.writeString(
                 home.resolve("weir"),
                 Files.readString(Path.of("src/main/sh/launch.sh"))
+                        .replace("/proc/meminfo", directory + "/meminfo")
                         .replace("/proc/self/cgroup", directory + "/membership")
                         .replace("/sys/fs/cgroup", directory + "/cgroup"));
     }
@@ -106,7 +107,9 @@ class LaunchScriptTest {
     @ParameterizedTest
     @CsvSource({
         "0::/, memory.max, 536870912, 170m",
-        "0::/, memory.max, 68719476736, 2048m",
+        "0::/, memory.max, 8589934592, 2048m",
+        "0::/, memory.max, 34359738368, 4096m",
+        "0::/, memory.max, 274877906944, 8192m",
         "0::/, memory.max, max, 512m",
         "0::/a.slice/b:c.service, a.slice/b:c.service/memory.max, 1073741824, 341m",
         "4:memory:/docker/1f, memory/memory.limit_in_bytes, 3221225472, 1024m",
@@ -118,6 +121,21 @@ class LaunchScriptTest {
         cgroup(membership, file, limit);
 
         assertThat(launch("server")).contains("-Xms" + heap, "-Xmx" + heap);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, max, 512m", "16, max, 2048m", "512, max, 8192m", "8, 68719476736, 1024m"})
+    void serverHeapMayGrowToAnEighthOfTheMachine(long machineGib, String limit, String heap)
+            throws Exception {
+        Files.writeString(
+                directory.resolve("meminfo"), "MemTotal:   " + (machineGib << 20) + " kB\n");
+        cgroup("0::/", "memory.max", limit);
+        assertThat(launch("server")).contains("-Xms300m", "-Xmx300m");
+
+        environment.put("WEIR_HEAP", "");
+
+        assertThat(launch("server")).contains("-Xms512m", "-Xmx" + heap);
+        assertThat(launch("dev")).contains("-Xmx128m");
     }
 
     @Test

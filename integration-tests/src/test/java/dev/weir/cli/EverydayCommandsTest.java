@@ -146,7 +146,7 @@ class EverydayCommandsTest {
 
     @Test
     void failedCreateLeavesNoTopic() {
-        assertThat(run("topic", "create", "half", "--partitions", "10000")).isEqualTo(1);
+        assertThat(run("topic", "create", "half", "--partitions", "10001")).isEqualTo(1);
         assertThat(run("topic", "create", "half", "--replication-factor", "3")).isEqualTo(1);
         assertThat(run("topic", "create", "half", "--config", "retention.mss=1")).isEqualTo(1);
         assertThat(err.toString())

@@ -118,6 +118,20 @@ public record LogDirectoryConfig(
                 newJournal);
     }
 
+    /// Returns a copy with a different [#maxMappings].
+    public LogDirectoryConfig withMaxMappings(int mappings) {
+        return new LogDirectoryConfig(
+                maxPreallocatedBytes,
+                mappings,
+                maxMappedBytes,
+                maxOpenFiles,
+                initialStepBytes,
+                maxStepBytes,
+                maxSegmentHeapBytes,
+                maxOffsetMapBytes,
+                journal);
+    }
+
     /// Returns a copy with a different [#maxOpenFiles].
     public LogDirectoryConfig withMaxOpenFiles(int files) {
         return new LogDirectoryConfig(

@@ -222,6 +222,7 @@ final class MistakeChecker {
                         false,
                         List.of(),
                         List.of(),
+                        List.of(),
                         List.of()),
                 new NodeDiagnostics(
                         isController ? Optional.of(view) : Optional.empty(),

@@ -297,4 +297,9 @@ public final class GrpcServer implements AutoCloseable {
     private static BindableService legacyReflection() {
         return io.grpc.protobuf.services.ProtoReflectionService.newInstance();
     }
+
+    /// Returns the limiter of this listener's connections.
+    public ConnectionAdmission admission() {
+        return setup.admission();
+    }
 }

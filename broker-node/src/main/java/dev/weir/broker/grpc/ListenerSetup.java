@@ -210,4 +210,8 @@ public final class ListenerSetup implements ProtocolDetector.ConnectionSetup {
             tls.close();
         }
     }
+
+    ConnectionAdmission admission() {
+        return admission;
+    }
 }

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/// Divides [GroupConfigKeys#MAX_GROUPS] among users with a [FairShare]. A configuration has no
+/// Divides [GroupConfigKeys#maxGroups] among users with a [FairShare]. A configuration has no
 /// stored owner, so it counts for every user that may alter it. Thread-safe.
 final class GroupConfigShare {
 
@@ -70,14 +70,14 @@ final class GroupConfigShare {
     }
 
     private static void requireRoom(Count count, ResourceOwner user, long added) {
-        var share = new FairShare(GroupConfigKeys.MAX_GROUPS);
+        var share = new FairShare(GroupConfigKeys.maxGroups(count.configs()));
         share.add(user, count.alterable());
         share.add(ResourceOwner.SYSTEM, count.total() - count.alterable());
         if (!share.admits(user, added)) {
             throw new ApiException(
                     ApiError.of(
                             ErrorReason.INVALID_CONFIG,
-                            "%d groups have a configuration, and the %d that the caller may alter, with those in progress, have reached their share of %d; delete the values of unused groups, configure fewer at once, or ask a super user"
+                            "%d groups have a configuration, and the %d that the caller may alter, with those in progress, have reached their share of %d; delete the values of unused groups, configure fewer at once, or ask a super user to increase group.configs.max"
                                     .formatted(count.total(), count.alterable(), share.limit())));
         }
     }

@@ -13,6 +13,7 @@ import dev.weir.broker.security.authn.ClientInfo;
 import dev.weir.broker.tls.FairShareLimiter;
 import dev.weir.broker.tls.TlsAcceptor;
 import dev.weir.common.FairShare;
+import dev.weir.common.LimitUsage;
 import dev.weir.common.ResourceOwner;
 
 import io.netty.channel.Channel;
@@ -140,9 +141,34 @@ public final class ConnectionAdmission {
         connectionBytes = CONNECTION_BYTES + (hasTls ? TLS_BYTES : 0);
     }
 
+    /// Returns the maximum number of admitted connections, without the reserve of super users.
+    public int maxConnections() {
+        return maxConnections;
+    }
+
     /// Returns the maximum number of pending and admitted connections together.
     public int capacity() {
         return maxConnections + SUPER_USER_RESERVE + maxPending;
+    }
+
+    /// Returns the admitted connections, and the number at which their largest owner is refused.
+    ///
+    /// @param remedy how to raise the listener's maximum number
+    /// @param memoryBytes the heap that connections may use, if they are [charged][#chargeMemory]
+    public synchronized LimitUsage usage(String name, String remedy, long memoryBytes) {
+        long used = admitted.used();
+        var largest = admitted.largestOwners(1);
+        long byCount =
+                isLoginRequired
+                        ? LimitUsage.effectiveLimit(maxConnections, used, largest)
+                        : maxConnections;
+        long byMemory =
+                memory == null
+                        ? Long.MAX_VALUE
+                        : LimitUsage.effectiveLimit(memoryBytes / connectionBytes, used, largest);
+        return byMemory < byCount
+                ? LimitUsage.ofCount(name, used, byMemory, LimitUsage.INCREASE_HEAP)
+                : LimitUsage.ofCount(name, used, byCount, remedy);
     }
 
     /// Returns whether a pending connection may have to send a token.

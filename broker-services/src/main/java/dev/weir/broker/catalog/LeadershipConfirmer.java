@@ -3,6 +3,7 @@ package dev.weir.broker.catalog;
 
 import dev.weir.broker.catalog.LeadershipQueries.Verdict;
 import dev.weir.broker.catalog.QuorumProgressService.Report;
+import dev.weir.broker.limits.HeapScale;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
@@ -38,7 +39,7 @@ public final class LeadershipConfirmer {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
 
     /// Further requests are not confirmed, and their clients retry.
-    private static final int MAX_PENDING = 10_000;
+    private static final int MAX_PENDING = HeapScale.of(10_000);
 
     private record Request(
             TopicIdPartition partition,

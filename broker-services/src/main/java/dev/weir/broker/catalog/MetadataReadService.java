@@ -13,6 +13,7 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.ResolvedTopic;
+import dev.weir.common.LimitUsage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.history.ImageLookupResult;
@@ -44,25 +45,37 @@ import java.util.concurrent.TimeoutException;
 /// Thread-safe; never blocks.
 public final class MetadataReadService {
 
-    /// The maximum number of concurrent watches on a node. Each holds a bounded queue.
-    public static final int MAX_WATCHES = 1_000;
-
     private final MetadataSource metadata;
     private final AccessControl access;
     private final EffectiveConfigs configs;
     private final PartitionRegistry partitions;
-    private final Semaphore watchPermits = new Semaphore(MAX_WATCHES);
+    private final int maxWatches;
+    private final Semaphore watchPermits;
 
     /// @param partitions the replicas on this node
+    /// @param maxWatches the maximum number of concurrent watches, each of which holds a bounded
+    ///   queue
     public MetadataReadService(
             MetadataSource metadata,
             AccessControl access,
             EffectiveConfigs configs,
-            PartitionRegistry partitions) {
+            PartitionRegistry partitions,
+            int maxWatches) {
         this.metadata = metadata;
         this.access = access;
         this.configs = configs;
         this.partitions = partitions;
+        this.maxWatches = maxWatches;
+        watchPermits = new Semaphore(maxWatches);
+    }
+
+    /// Returns the number of open watches and their limit.
+    public LimitUsage watchUsage() {
+        return LimitUsage.ofCount(
+                "metadata-watches",
+                maxWatches - watchPermits.availablePermits(),
+                maxWatches,
+                "increase metadata.watches.max");
     }
 
     /// Returns the latest metadata.
@@ -198,10 +211,14 @@ public final class MetadataReadService {
             throw new ApiException(ApiError.badField("after_offset", "must be 0 or more"));
         }
         if (!watchPermits.tryAcquire()) {
-            var message = "this node has reached its limit of " + MAX_WATCHES + " metadata watches";
+            var message =
+                    "this node has reached its limit of "
+                            + maxWatches
+                            + " metadata watches; use another node, or increase"
+                            + " metadata.watches.max";
             throw new ApiException(
                     ApiError.of(ErrorReason.WATCH_LIMIT, message)
-                            .withViolation("watches", "at most " + MAX_WATCHES + " per node"));
+                            .withViolation("watches", "at most " + maxWatches + " per node"));
         }
         return new Watch(caller, metadata.watch(afterOffset, signal));
     }

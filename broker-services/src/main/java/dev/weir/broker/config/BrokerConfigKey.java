@@ -618,6 +618,14 @@ public record BrokerConfigKey<T>(
                     "600000",
                     "How long a stream may have no activity and no pending responses before the"
                             + " node closes it with `IDLE_STREAM`.");
+    public static final BrokerConfigKey<Integer> METADATA_WATCHES_MAX =
+            optional(
+                    "metadata.watches.max",
+                    ConfigValueType.integer(1, 100_000),
+                    "",
+                    "1000",
+                    "The maximum number of metadata watches on the node. One thread sends every"
+                        + " metadata change to each of them.");
     public static final BrokerConfigKey<Integer> STREAM_SUBSCRIPTIONS_MAX =
             optional(
                     "stream.subscriptions.max",
@@ -675,8 +683,8 @@ public record BrokerConfigKey<T>(
                     "",
                     "0",
                     "The number of threads in each of these pools: network event loops, partition"
-                        + " workers, record encoders and log recovery. 0 means one thread per CPU"
-                        + " core.");
+                        + " workers, disk readers (at least 2), record encoders and log recovery. 0"
+                        + " means one thread per CPU core.");
     public static final BrokerConfigKey<Integer> FLUSH_THREADS =
             optional(
                     "flush.threads",

@@ -197,7 +197,7 @@ public enum ErrorReason {
     WATCH_LIMIT(
             Retry.YES,
             "The node has reached its maximum number of metadata watches.",
-            "Use another node, or retry later."),
+            "Use another node, retry later, or increase `metadata.watches.max`."),
     WATCH_TOO_SLOW(
             Retry.YES,
             "The client read a metadata watch too slowly, and the watch's queue overflowed.",
@@ -205,7 +205,7 @@ public enum ErrorReason {
     PARTITION_LIMIT(
             Retry.NO,
             "The request creates or refers to more partitions than allowed.",
-            "Use fewer partitions. `QuotaFailure` shows which limit was exceeded."),
+            "Use fewer partitions, or raise the limit that the message names."),
     LOG_DIR_FULL(
             Retry.YES,
             "The disk of the partition's leader is full, or too few replicas are in sync because"

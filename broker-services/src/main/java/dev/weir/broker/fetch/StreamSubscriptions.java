@@ -36,7 +36,7 @@ final class StreamSubscriptions {
             throw new ApiException(
                     ApiError.of(
                                     ErrorReason.SUBSCRIPTION_LIMIT,
-                                    "the stream has reached its limit of %d subscriptions; open another stream"
+                                    "the stream has reached its limit of %d subscriptions; open another stream, or increase stream.subscriptions.max"
                                             .formatted(maxSubscriptions))
                             .with("limit", maxSubscriptions)
                             .withViolation(

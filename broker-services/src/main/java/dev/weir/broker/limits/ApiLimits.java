@@ -54,7 +54,9 @@ public record ApiLimits(
                                     "a request may contain at most "
                                             + maxRequestPartitions
                                             + " partitions, not "
-                                            + partitions)
+                                            + partitions
+                                            + "; split the request, or increase"
+                                            + " request.partitions.max")
                             .with("limit", maxRequestPartitions)
                             .withViolation(
                                     "request.partitions.max", "at most " + maxRequestPartitions));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits;
 
+import dev.weir.common.FairShare;
+import dev.weir.common.LimitUsage;
 import dev.weir.common.ResourceUsage;
 
 import java.util.List;
@@ -17,12 +19,27 @@ public final class ResourceUsageRegistry {
 
     private final List<Supplier<ResourceUsage>> resources = new CopyOnWriteArrayList<>();
     private final List<Supplier<ResourceUsage>> durable = new CopyOnWriteArrayList<>();
+    private final List<Supplier<ResourceUsage>> warned = new CopyOnWriteArrayList<>();
+    private final List<Supplier<LimitUsage>> limits = new CopyOnWriteArrayList<>();
     private final List<NamedBudget> budgets = new CopyOnWriteArrayList<>();
 
-    /// Adds a kind of durable state, of which an owner at its share is refused more.
+    /// Adds a kind of durable state, of which an owner is refused new items as in
+    /// [FairShare#admitsNewItem]. The cluster's health warns before that happens.
     public void register(Supplier<ResourceUsage> usage) {
+        registerWithoutWarning(usage);
+        warned.add(usage);
+    }
+
+    /// Adds a kind of durable state that the cluster's health reports only when an owner is at its
+    /// share.
+    public void registerWithoutWarning(Supplier<ResourceUsage> usage) {
         resources.add(usage);
         durable.add(usage);
+    }
+
+    /// Adds a limit whose owners are not listed, such as that on connections.
+    public void registerLimit(Supplier<LimitUsage> usage) {
+        limits.add(usage);
     }
 
     /// Adds a budget for memory that is held only while a client is connected.
@@ -44,6 +61,16 @@ public final class ResourceUsageRegistry {
     /// Returns the current usage of the durable state.
     public List<ResourceUsage> durableState() {
         return durable.stream().map(Supplier::get).toList();
+    }
+
+    /// Returns the current usage of the state that [#register] has added.
+    public List<ResourceUsage> stateWithWarning() {
+        return warned.stream().map(Supplier::get).toList();
+    }
+
+    /// Returns the current usage of the limits that [#registerLimit] has added.
+    public List<LimitUsage> limits() {
+        return limits.stream().map(Supplier::get).toList();
     }
 
     /// Returns the budgets that [#registerBudget] has added.

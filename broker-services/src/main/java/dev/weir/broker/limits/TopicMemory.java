@@ -2,13 +2,18 @@
 package dev.weir.broker.limits;
 
 import dev.weir.common.FairShare;
+import dev.weir.common.LimitUsage;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
+import dev.weir.metadata.image.TopicCounts;
+import dev.weir.metadata.image.TopicLimits;
 import dev.weir.metadata.image.TopicsImage;
 
 import java.util.List;
+import java.util.function.Predicate;
 
-/// Converts between the number of a node's partition replicas and their heap usage. Stateless.
+/// Converts between the number of a node's partition replicas and their heap usage, and reports the
+/// use of the limits on topics. Stateless.
 public final class TopicMemory {
 
     /// The name of this resource in a [ResourceUsage].
@@ -25,22 +30,66 @@ public final class TopicMemory {
     }
 
     /// Returns the memory of a node's replicas and the users that own most of them. Other owners
-    /// have no share that they could exceed, and are not listed. Reads every partition.
+    /// have no share that they could exceed, and are not listed.
     public static ResourceUsage usage(TopicsImage topics, int nodeId, int maxReplicas) {
         var users = new FairShare((long) maxReplicas * REPLICA_BYTES);
-        long usedBytes = 0;
-        for (var topic : topics.all()) {
-            long bytes = (long) topic.replicaCountOn(nodeId) * REPLICA_BYTES;
-            usedBytes += bytes;
-            if (topic.owner().kind() == ResourceOwner.Kind.USER) {
-                users.add(topic.owner(), bytes);
-            }
+        for (var holding : largestUsers(topics, key -> key.nodeId() == nodeId)) {
+            users.add(holding.owner(), holding.amount() * REPLICA_BYTES);
         }
         return new ResourceUsage(
                 RESOURCE,
-                usedBytes,
+                topics.counts().replicas().of(nodeId) * REPLICA_BYTES,
                 users.limit(),
                 users.largestOwners(ResourceUsage.MAX_LISTED),
                 List.of());
+    }
+
+    /// Returns the number of a node's replicas and their limit.
+    public static LimitUsage replicasOfNode(TopicsImage topics, int nodeId, TopicLimits limits) {
+        long used = topics.counts().replicas().of(nodeId);
+        var users = largestUsers(topics, key -> key.nodeId() == nodeId);
+        return LimitUsage.ofCount(
+                "replicas",
+                used,
+                LimitUsage.effectiveLimit(limits.replicasOfNode(nodeId), used, users),
+                limits.reportedBy(nodeId).isPresent()
+                        ? "increase WEIR_HEAP, or add nodes"
+                        : "finalize the upgrade, and restart with a larger WEIR_HEAP");
+    }
+
+    /// Returns the number of all replicas, and for how many of them a node can hold the metadata.
+    public static LimitUsage replicasOfCluster(TopicsImage topics, int nodeId, TopicLimits limits) {
+        long used = topics.counts().replicas().total();
+        long limit = (long) limits.replicasOfNode(nodeId) * TopicLimits.CLUSTER_FACTOR;
+        return LimitUsage.ofCount(
+                "cluster-replicas",
+                used,
+                LimitUsage.effectiveLimit(limit, used, largestUsers(topics, _ -> true)),
+                LimitUsage.INCREASE_HEAP);
+    }
+
+    /// Returns the memory of all topics' configuration and its limit.
+    public static LimitUsage configs(TopicsImage topics, TopicLimits limits) {
+        var share = new FairShare(limits.configBytes());
+        topics.counts().configBytes().byKey().forEach(share::add);
+        return new LimitUsage(
+                "topic-configs",
+                LimitUsage.Unit.BYTES,
+                share.used(),
+                LimitUsage.effectiveLimit(share.limit(), share.used(), share.largestOwners(1)),
+                /* isMonitored= */ true,
+                "increase WEIR_HEAP on all nodes");
+    }
+
+    private static List<FairShare.Holding> largestUsers(
+            TopicsImage topics, Predicate<TopicCounts.PayerOnNode> isCounted) {
+        var users = new FairShare(Long.MAX_VALUE);
+        for (var entry : topics.counts().paidReplicas().byKey().entrySet()) {
+            var payer = entry.getKey().payer();
+            if (payer.kind() == ResourceOwner.Kind.USER && isCounted.test(entry.getKey())) {
+                users.add(payer, entry.getValue());
+            }
+        }
+        return users.largestOwners(ResourceUsage.MAX_LISTED);
     }
 }

@@ -67,6 +67,16 @@ public enum NodeMetric {
             "weir_response_memory_rejections_total",
             "counter",
             "Responses that were dropped because they did not fit into the memory for responses."),
+    LIMIT_USED(
+            "weir_limit_used",
+            "gauge",
+            "Use of each limit that `weir cluster limits` shows for this node, by `limit` and"
+                + " `unit` (`count` or `bytes`)."),
+    LIMIT_CAPACITY(
+            "weir_limit_capacity",
+            "gauge",
+            "The value of `weir_limit_used` at which the limit takes effect, with the same"
+                + " labels."),
     GROUP_MEMORY_USED(
             "weir_group_memory_used_bytes",
             "gauge",

@@ -26,8 +26,9 @@ public enum RefusalCause {
     WRONG_NODE("the peer claims to be a node other than the one in its certificate"),
     INVALID_RECORD("the peer sent invalid TLS data after the handshake"),
     CONNECTION_LIMIT(
-            "the listener or the user has too many connections (max.connections, or 1,024 for"
-                    + " HTTP)"),
+            "the listener or the user has too many connections; see 'weir cluster limits', and"
+                + " increase max.connections, ulimit -n or WEIR_HEAP (HTTP listeners accept"
+                + " 1,024)"),
     /// Not logged, because health probes that keep their connections cause this all the time.
     LOGIN_TIMEOUT("the peer did not log in within 10 seconds"),
     UNAUTHENTICATED_LIMIT("too many connections have not logged in, and a newer one replaced it"),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.replication;
 
+import dev.weir.broker.limits.HeapScale;
 import dev.weir.broker.metrics.ReplicationLinkMeters;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.replica.core.ReplicaMessage;
@@ -28,7 +29,7 @@ import java.util.List;
 final class FrameOutbox {
 
     /// The maximum number of queued messages.
-    static final int MAX_MESSAGES = 65_536;
+    static final int MAX_MESSAGES = HeapScale.of(65_536);
 
     /// The maximum number of queued bytes. It allows for the largest batch behind whatever is
     /// queued when it is admitted.

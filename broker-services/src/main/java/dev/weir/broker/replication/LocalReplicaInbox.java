@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.replication;
 
+import dev.weir.broker.limits.HeapScale;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.replica.ReplicaLinks;
@@ -24,7 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class LocalReplicaInbox implements ReplicaInbox {
 
     /// Further requests for missing replicas are rejected at once.
-    static final int MAX_WAITING_REQUESTS = 20_000;
+    static final int MAX_WAITING_REQUESTS = HeapScale.of(20_000);
 
     private record Follower(int node, TopicIdPartition partition) {}
 

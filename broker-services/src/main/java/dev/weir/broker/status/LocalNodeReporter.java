@@ -141,6 +141,7 @@ public record LocalNodeReporter(
     }
 
     private ProcessInfo processInfo(List<Directory> directories) {
+        var memory = resources.snapshot();
         return new ProcessInfo(
                 version,
                 Optional.of(incarnation),
@@ -149,7 +150,8 @@ public record LocalNodeReporter(
                 isGcOverloaded.getAsBoolean(),
                 directories,
                 traffic.samples(),
-                resources.snapshot());
+                memory,
+                new LimitMonitor(resources).limits(memory));
     }
 
     /// Returns the timestamps of the records at `positions`, in the same order, in epoch

@@ -55,6 +55,6 @@ public final class TestMetadataReads {
                         };
                     }
                 };
-        return new MetadataReadService(source, new AccessControl(authorizer), null, null);
+        return new MetadataReadService(source, new AccessControl(authorizer), null, null, 1_000);
     }
 }

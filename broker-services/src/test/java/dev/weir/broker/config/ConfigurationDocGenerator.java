@@ -101,7 +101,7 @@ final class ConfigurationDocGenerator {
 
                 | variable | default | description |
                 |---|---|---|
-                | `WEIR_HEAP` | `512m` for `weir server`, or [a third of its container's memory limit](../guides/memory.md#heap-size-and-container-limits); `256m` per node for `weir dev` with several nodes; `128m` to `512m` for other commands | The size of the JVM heap, in the syntax of `-Xmx`. Memory percentages, such as `in.flight.memory.percent`, are relative to this size. |
+                | `WEIR_HEAP` | For `weir server`, [a part of the memory of its machine or container](../guides/memory.md#heap-size-and-container-limits); `256m` per node for `weir dev` with several nodes; `128m` to `512m` for other commands | The size of the JVM heap, in the syntax of `-Xmx`. Memory percentages, such as `in.flight.memory.percent`, are relative to this size. |
                 | `WEIR_JVM_OPTS` | - | Additional JVM options, which are appended to the default options. They also apply to the nodes that `weir dev` starts. If they set a heap size, for example with `-Xmx1g` or `-XX:MaxRAMPercentage=50`, `WEIR_HEAP` is ignored. |
                 | `WEIR_LOG_LEVEL` | no logging | The level at which commands other than `weir server` log to standard error. It takes the same values as `logging.level`. |
                 | `WEIR_DEBUG` | - | If set to any value, a command that fails prints the stack trace after the error message. |

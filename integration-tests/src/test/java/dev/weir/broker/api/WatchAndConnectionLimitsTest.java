@@ -15,7 +15,6 @@ import dev.weir.api.v1.WatchMetadataRequest;
 import dev.weir.api.v1.WatchMetadataResponse;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
-import dev.weir.broker.catalog.MetadataReadService;
 import dev.weir.broker.error.ErrorReason;
 
 import io.grpc.Channel;
@@ -59,13 +58,10 @@ class WatchAndConnectionLimitsTest {
 
     @Test
     void limitsWatchesPerNode() {
-        var settings =
-                Map.of(
-                        "connection.calls.max",
-                        String.valueOf(MetadataReadService.MAX_WATCHES + 10));
+        var settings = Map.of("metadata.watches.max", "5");
         try (var node = TestCluster.singleNode(directory, settings)) {
             var watches = new ArrayList<RecordedStream<?, WatchMetadataResponse>>();
-            for (int i = 0; i < MetadataReadService.MAX_WATCHES; i++) {
+            for (int i = 0; i < 5; i++) {
                 watches.add(watch(node.channel(), true));
             }
             watches.forEach(watch -> assertThat(watch.next().hasSnapshot()).isTrue());

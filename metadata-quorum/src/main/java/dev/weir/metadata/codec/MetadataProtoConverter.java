@@ -295,6 +295,7 @@ public final class MetadataProtoConverter {
                         .setRack(registration.rack().orElse(""))
                         .setWeirVersionMin(registration.weirVersionMin())
                         .setWeirVersionMax(registration.weirVersionMax());
+        registration.maxReplicas().ifPresent(proto::setMaxReplicas);
         registration.directories().forEach(directory -> proto.addDirectories(bytes(directory)));
         return proto.build();
     }
@@ -312,7 +313,10 @@ public final class MetadataProtoConverter {
                                 .map(MetadataProtoConverter::id)
                                 .toList(),
                         proto.getWeirVersionMin(),
-                        proto.getWeirVersionMax()));
+                        proto.getWeirVersionMax(),
+                        proto.hasMaxReplicas()
+                                ? OptionalInt.of(proto.getMaxReplicas())
+                                : OptionalInt.empty()));
     }
 
     /// Encodes a host and port.

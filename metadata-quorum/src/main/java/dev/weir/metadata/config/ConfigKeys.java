@@ -329,6 +329,31 @@ public final class ConfigKeys {
                             + " of a reassignment. -1 means 5% of the disk, but at most 10 GB. The"
                             + " space that a node reserves for its metadata always remains free.");
 
+    /// The number of new replicas that catch up on one node at a time.
+    public static final ConfigKey REPLICA_REASSIGNMENT_MAX_CONCURRENT =
+            new ConfigKey(
+                    "replica.reassignment.max.concurrent",
+                    new ConfigKey.Type.WholeNumber(1, 1_000),
+                    "",
+                    "4",
+                    false,
+                    Set.of(ConfigKey.Level.CLUSTER),
+                    "The number of new replicas that one node receives at a time. A low number"
+                        + " completes the first partitions early, which frees their old disk space."
+                        + " Raise it to move many small partitions.");
+
+    /// The number of groups that may have a configuration of their own.
+    public static final ConfigKey GROUP_CONFIGS_MAX =
+            new ConfigKey(
+                    "group.configs.max",
+                    new ConfigKey.Type.WholeNumber(1, 1_000_000),
+                    "",
+                    "10000",
+                    false,
+                    Set.of(ConfigKey.Level.CLUSTER),
+                    "The number of consumer groups that may have a configuration of their own,"
+                        + " which every node holds in memory. Super users may exceed it.");
+
     /// The limit of a node's catch-up traffic in each direction.
     public static final ConfigKey REPLICA_CATCHUP_BYTES_PER_SECOND =
             new ConfigKey(
@@ -374,8 +399,10 @@ public final class ConfigKeys {
                         TIMESTAMP_BEFORE_MAX_MS,
                         MAX_MESSAGE_BYTES,
                         OFFSETS_RETENTION_MS,
+                        GROUP_CONFIGS_MAX,
                         REPLICA_BALANCE_ON_JOIN_ENABLE,
                         REPLICA_REASSIGNMENT_MIN_FREE_BYTES,
+                        REPLICA_REASSIGNMENT_MAX_CONCURRENT,
                         REPLICA_CATCHUP_BYTES_PER_SECOND,
                         LEADER_REPLICATION_THROTTLED_RATE,
                         FOLLOWER_REPLICATION_THROTTLED_RATE,
@@ -426,6 +453,7 @@ public final class ConfigKeys {
                         LEADER_IMBALANCE_PER_BROKER_PERCENTAGE,
                         REPLICA_BALANCE_ON_JOIN_ENABLE,
                         REPLICA_REASSIGNMENT_MIN_FREE_BYTES,
+                        REPLICA_REASSIGNMENT_MAX_CONCURRENT,
                         REPLICA_CATCHUP_BYTES_PER_SECOND,
                         LEADER_REPLICATION_THROTTLED_RATE,
                         FOLLOWER_REPLICATION_THROTTLED_RATE)

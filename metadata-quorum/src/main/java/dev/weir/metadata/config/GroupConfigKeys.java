@@ -15,8 +15,6 @@ import java.util.SortedMap;
 /// outlive its deletion. The keys of share groups and streams groups are stored and returned, but
 /// have no effect, because Weir has no such groups.
 public final class GroupConfigKeys {
-    /// The number of groups that may have values of their own. Only super users can exceed it.
-    public static final int MAX_GROUPS = 10_000;
 
     private static final String UNUSED = "Stored for compatibility with Kafka. It has no effect.";
 
@@ -114,7 +112,7 @@ public final class GroupConfigKeys {
     }
 
     /// Returns whether the changes give a group its first value, so that it counts toward
-    /// [#MAX_GROUPS].
+    /// [#maxGroups].
     public static boolean addsGroup(
             ConfigsImage configs,
             ConfigScope.Group group,
@@ -151,5 +149,14 @@ public final class GroupConfigKeys {
             SortedMap<String, Optional<String>> changes) {
         var value = changes.getOrDefault(key.name(), configs.explicitValue(group, key.name()));
         return Long.parseLong(value.orElse(key.defaultText()));
+    }
+
+    /// Returns the number of groups that may have values of their own. Only super users can exceed
+    /// it.
+    public static int maxGroups(ConfigsImage configs) {
+        var key = ConfigKeys.GROUP_CONFIGS_MAX;
+        return Integer.parseInt(
+                configs.explicitValue(new ConfigScope.Cluster(), key.name())
+                        .orElse(key.defaultText()));
     }
 }

@@ -26,6 +26,11 @@ public final class ReassignmentConfig {
                 : Math.min(totalBytes / 100 * DEFAULT_MIN_FREE_PERCENT, MAX_DEFAULT_MIN_FREE_BYTES);
     }
 
+    /// Returns the number of new replicas that may catch up on one node at a time.
+    public static int maxConcurrent(ConfigsImage configs) {
+        return Integer.parseInt(value(configs, ConfigKeys.REPLICA_REASSIGNMENT_MAX_CONCURRENT));
+    }
+
     private static String value(ConfigsImage configs, ConfigKey key) {
         return configs.explicitValue(new ConfigScope.Cluster(), key.name())
                 .orElse(key.defaultText());

@@ -22,6 +22,11 @@ public record Counts<K extends Comparable<K>>(PSortedMap<K, Long> byKey) {
         return count == null ? 0 : count;
     }
 
+    /// Returns the sum of all numbers, in linear time.
+    public long total() {
+        return byKey.values().stream().mapToLong(Long::longValue).sum();
+    }
+
     /// Collects changes, so that the immutable map is updated once per key. Not thread-safe.
     static final class Builder<K extends Comparable<K>> {
         private final Counts<K> before;

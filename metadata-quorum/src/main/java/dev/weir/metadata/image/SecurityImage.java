@@ -39,6 +39,11 @@ public record SecurityImage(
         PSortedSet<Acl> acls,
         PSortedMap<QuotaEntity, PSortedMap<QuotaKey, Double>> quotas,
         PSortedSet<String> blockedUsers) {
+
+    /// The maximum number of users, of ACLs, and of quota entities in a cluster. Every node holds
+    /// all of them in memory.
+    public static final int MAX_ENTRIES = 100_000;
+
     /// The image without users, ACLs and quotas.
     public static final SecurityImage EMPTY =
             new SecurityImage(

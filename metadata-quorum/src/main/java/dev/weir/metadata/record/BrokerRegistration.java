@@ -6,6 +6,7 @@ import dev.weir.metadata.common.Endpoint;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 
 /// The identity, addresses, log directories and supported feature levels of a broker process. Each
@@ -21,6 +22,8 @@ import java.util.UUID;
 /// @param directories the ids of the log directories, the main directory first; never empty
 /// @param weirVersionMin the lowest supported level of `weir.version`, inclusive
 /// @param weirVersionMax the highest supported level of `weir.version`, inclusive
+/// @param maxReplicas the number of replicas that fit the process's heap; empty if it registered
+///   below [FeatureLevelSet#GROWTH_LEVEL]
 public record BrokerRegistration(
         int nodeId,
         UUID incarnation,
@@ -30,7 +33,8 @@ public record BrokerRegistration(
         Optional<String> rack,
         List<UUID> directories,
         int weirVersionMin,
-        int weirVersionMax) {
+        int weirVersionMax,
+        OptionalInt maxReplicas) {
 
     public BrokerRegistration {
         ArgumentChecks.atLeast(1, nodeId, "nodeId");
@@ -41,6 +45,31 @@ public record BrokerRegistration(
         }
         ArgumentChecks.atLeast(1, weirVersionMin, "weirVersionMin");
         ArgumentChecks.atLeast(weirVersionMin, weirVersionMax, "weirVersionMax");
+        maxReplicas.ifPresent(limit -> ArgumentChecks.atLeast(1, limit, "maxReplicas"));
         rack.ifPresent(name -> ArgumentChecks.notEmpty(name, "rack"));
+    }
+
+    /// Creates a registration without a limit on replicas.
+    public BrokerRegistration(
+            int nodeId,
+            UUID incarnation,
+            long registrationNumber,
+            Endpoint clientEndpoint,
+            Endpoint internalEndpoint,
+            Optional<String> rack,
+            List<UUID> directories,
+            int weirVersionMin,
+            int weirVersionMax) {
+        this(
+                nodeId,
+                incarnation,
+                registrationNumber,
+                clientEndpoint,
+                internalEndpoint,
+                rack,
+                directories,
+                weirVersionMin,
+                weirVersionMax,
+                OptionalInt.empty());
     }
 }

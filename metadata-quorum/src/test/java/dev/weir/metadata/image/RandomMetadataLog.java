@@ -306,7 +306,8 @@ final class RandomMetadataLog {
                         random.nextBoolean() ? Optional.of("r") : Optional.empty(),
                         List.of(new UUID(1, 1), new UUID(1, 2)),
                         1,
-                        1));
+                        1,
+                        base.offset() % 2 == 0 ? OptionalInt.of(500) : OptionalInt.empty()));
     }
 
     private Optional<List<MetadataRecord>> changeBroker(ClusterImage base) {

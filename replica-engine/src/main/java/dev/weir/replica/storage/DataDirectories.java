@@ -258,6 +258,11 @@ public final class DataDirectories implements AutoCloseable {
         return directories.stream().map(DataDirectory::journalStatistics).mapToLong(value).sum();
     }
 
+    /// Returns the number of memory-mapped segments.
+    public int mappingCount() {
+        return directories.stream().mapToInt(DataDirectory::mappingCount).sum();
+    }
+
     /// Returns the number of open log files.
     public int openFiles() {
         return directories.stream().mapToInt(DataDirectory::openFiles).sum();

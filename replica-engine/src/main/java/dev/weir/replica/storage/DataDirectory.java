@@ -588,6 +588,11 @@ public final class DataDirectory implements AutoCloseable {
         return directory.journal().statistics();
     }
 
+    /// Returns the number of memory-mapped segments.
+    public int mappingCount() {
+        return directory.mappingCount();
+    }
+
     /// Returns the number of open log files.
     public int openFiles() {
         return directory.openFiles();

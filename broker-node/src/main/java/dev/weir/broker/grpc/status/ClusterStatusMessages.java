@@ -17,6 +17,7 @@ import dev.weir.broker.status.GroupSearch;
 import dev.weir.broker.status.SearchQuery;
 import dev.weir.broker.status.TopicSearch;
 import dev.weir.broker.status.core.LagTrend;
+import dev.weir.broker.status.wire.LimitUsageCodec;
 import dev.weir.broker.status.wire.NodeStatusCodec;
 import dev.weir.broker.status.wire.ResourceUsageCodec;
 
@@ -59,6 +60,7 @@ final class ClusterStatusMessages {
             process.traffic().forEach(each -> message.addTraffic(NodeStatusCodec.traffic(each)));
             process.resources()
                     .forEach(each -> message.addResources(ResourceUsageCodec.write(each)));
+            process.limits().forEach(each -> message.addLimits(LimitUsageCodec.write(each)));
         }
         return message.build();
     }

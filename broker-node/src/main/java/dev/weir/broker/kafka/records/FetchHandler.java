@@ -5,6 +5,7 @@ import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.kafka.KafkaApiHandler;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.LeaderHintResolver;
+import dev.weir.broker.limits.HeapScale;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.mailbox.StreamTimer;
@@ -17,8 +18,8 @@ import org.apache.kafka.common.protocol.Errors;
 /// incremental fetch sessions (KIP-227).
 public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
 
-    /// The maximum number of cached sessions. One client's share is Kafka's default of 1,000.
-    private static final int MAX_SESSIONS = 1_334;
+    /// The maximum number of cached sessions. One client's share is at least Kafka's 1,000.
+    private static final int MAX_SESSIONS = HeapScale.of(1_334);
 
     /// The first version that names topics by id.
     private static final int BY_ID_VERSION = 13;

@@ -243,15 +243,12 @@ public final class BrokerLifecycle {
             return;
         }
         if (outcome
-                instanceof
-                CommandOutcome.Committed(
-                        CommandResult.CurrentRegistration(var number, var failed),
-                        _)) {
+                instanceof CommandOutcome.Committed(CommandResult.CurrentRegistration current, _)) {
             phase = Phase.REGISTERING;
-            markUnproven(failed, effects);
+            markUnproven(current.failedDirectories(), effects);
             effects.add(
                     calls.register(
-                            template.replacing(number, List.copyOf(unproven)),
+                            template.replacing(current, List.copyOf(unproven)),
                             new PendingControllerCalls.Purpose.Registration(),
                             nowMs));
         } else {

@@ -27,7 +27,9 @@ import java.util.function.Supplier;
 /// Thread-safe; never blocks.
 final class CredentialChecker implements AutoCloseable {
 
-    private static final int THREADS = 2;
+    /// A flood of logins can take only a quarter of a large machine's cores.
+    private static final int THREADS = Math.max(2, Runtime.getRuntime().availableProcessors() / 4);
+
     private static final int MAX_PASSWORD_CHARS = 4_096;
 
     private final ScheduledThreadPoolExecutor pool =

@@ -3,6 +3,7 @@ package dev.weir.broker.status.core;
 
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupSummary;
+import dev.weir.common.LimitUsage;
 import dev.weir.common.ResourceUsage;
 import dev.weir.common.TopicIdPartition;
 
@@ -44,6 +45,7 @@ public record NodeReport(
     /// @param directories the data directories, the main one first
     /// @param traffic the samples of the last hour, oldest first
     /// @param resources the limited memory and its largest owners; empty if unknown
+    /// @param limits all limits and their use; empty if unknown
     public record ProcessInfo(
             String version,
             Optional<UUID> incarnation,
@@ -52,7 +54,8 @@ public record NodeReport(
             boolean isGcOverloaded,
             List<Directory> directories,
             List<TrafficSample> traffic,
-            List<ResourceUsage> resources) {}
+            List<ResourceUsage> resources,
+            List<LimitUsage> limits) {}
 
     /// The disk space of a data directory.
     ///

@@ -130,6 +130,7 @@ public final class NodeStatusCodec {
         process.directories().forEach(each -> message.addDirectories(directory(each)));
         process.traffic().forEach(each -> message.addTraffic(traffic(each)));
         process.resources().forEach(each -> message.addResources(ResourceUsageCodec.write(each)));
+        process.limits().forEach(each -> message.addLimits(LimitUsageCodec.write(each)));
         for (var led : report.partitions()) {
             var partition =
                     LeaderPartition.newBuilder()
@@ -202,7 +203,8 @@ public final class NodeStatusCodec {
                         message.getGcOverloaded(),
                         message.getDirectoriesList().stream().map(NodeStatusCodec::read).toList(),
                         message.getTrafficList().stream().map(NodeStatusCodec::read).toList(),
-                        message.getResourcesList().stream().map(ResourceUsageCodec::read).toList()),
+                        message.getResourcesList().stream().map(ResourceUsageCodec::read).toList(),
+                        message.getLimitsList().stream().map(LimitUsageCodec::read).toList()),
                 read(message.getDiagnostics()),
                 message.getPartitionsList().stream().map(NodeStatusCodec::partition).toList(),
                 message.getGroupsList().stream().map(NodeStatusCodec::group).toList(),

@@ -248,6 +248,7 @@ final class ClusterFactsBuilder {
                         node.isGcOverloaded,
                         List.of(disk),
                         List.of(),
+                        List.of(),
                         List.of()),
                 new NodeDiagnostics(
                         id == 1 && isControllerActive ? Optional.of(view) : Optional.empty(),

@@ -40,15 +40,15 @@ final class AlterConfigsDecider {
 
     private AlterConfigsDecider() {}
 
-    /// @param isBySuperUser whether the author may exceed [GroupConfigKeys#MAX_GROUPS]
+    /// @param isBySuperUser whether the author may exceed [GroupConfigKeys#maxGroups]
     static ControllerDecision decide(
             AlterConfigs command, boolean isBySuperUser, DecisionContext context) {
         if (!isBySuperUser && exceedsGroupLimit(command, context.image())) {
             return ControllerDecision.reject(
                     Code.INVALID_CONFIG,
-                    GroupConfigKeys.MAX_GROUPS
+                    GroupConfigKeys.maxGroups(context.image().configs())
                             + " groups already have a configuration; delete the values of groups"
-                            + " that are no longer used");
+                            + " that are no longer used, or increase group.configs.max");
         }
         return switch (command.target()) {
             case ConfigTarget.OfTopic(var name) ->
@@ -93,7 +93,7 @@ final class AlterConfigsDecider {
     private static boolean exceedsGroupLimit(AlterConfigs command, ClusterImage image) {
         return command.target() instanceof ConfigTarget.OfScope(ConfigScope.Group group)
                 && GroupConfigKeys.addsGroup(image.configs(), group, command.changes())
-                && image.configs().groups().size() >= GroupConfigKeys.MAX_GROUPS;
+                && image.configs().groups().size() >= GroupConfigKeys.maxGroups(image.configs());
     }
 
     private static Optional<ControllerDecision> checkScopeExists(

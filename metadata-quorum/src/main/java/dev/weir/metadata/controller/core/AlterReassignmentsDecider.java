@@ -53,18 +53,15 @@ final class AlterReassignmentsDecider {
                                 PartitionTransitions.asSingleChange(state, next)));
             }
         }
-        int limit = context.settings().maxReplicasPerBroker();
-        int before = maxReplicasPerBroker(image);
         var after = image.with(records);
-        if (maxReplicasPerBroker(after) > Math.max(limit, before)) {
-            return ControllerDecision.reject(
-                    Code.LIMIT_EXCEEDED,
-                    "the reassignment would put more than "
-                            + limit
-                            + " replicas on one node; choose other nodes");
+        // A cancel only returns to an earlier placement, and must always be possible.
+        if (!command.targets().values().stream().allMatch(List::isEmpty)) {
+            var aboveLimit = ReplicaLimitValidator.validateReassignment(after, context);
+            if (aboveLimit.isPresent()) {
+                return aboveLimit.get();
+            }
         }
         if (isByUser) {
-            // A cancel only returns to an earlier placement, and must always be possible.
             var started =
                     command.targets().entrySet().stream()
                             .filter(entry -> !entry.getValue().isEmpty())
@@ -89,9 +86,5 @@ final class AlterReassignmentsDecider {
                 && Stream.concat(state.replicas().stream(), state.finalReplicas().stream())
                         .filter(node -> !target.contains(node))
                         .anyMatch(node -> image.brokers().membership(node).isLeaving());
-    }
-
-    private static int maxReplicasPerBroker(ClusterImage image) {
-        return new ReplicaPlacer(image, image.brokers().assignable()).maxReplicasPerBroker();
     }
 }

@@ -10,6 +10,7 @@ import dev.weir.metadata.record.PartitionState;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /// Handles the [AlterTopic] command, which adds partitions to a topic and changes its
 /// configuration. The partition count cannot decrease.
@@ -39,6 +40,11 @@ final class AlterTopicDecider {
             return ControllerDecision.reject(Code.INVALID_CONFIG, error.get());
         }
         var replicationFactor = topic.partitions().getFirst().finalReplicas().size();
+        var tooMany =
+                ReplicaLimitValidator.validateCount(total - count, replicationFactor, context);
+        if (tooMany.isPresent()) {
+            return tooMany.get();
+        }
         List<PartitionState> added = List.of();
         if (!command.replicaAssignment().isEmpty()) {
             var assignment = new ExplicitAssignment(command.replicaAssignment(), count);
@@ -58,16 +64,16 @@ final class AlterTopicDecider {
             }
             var placer = new ReplicaPlacer(context.image(), brokers, topic.partitions());
             added =
-                    CreateTopicDecider.placeAll(
-                            placer, total - count, replicationFactor, context.settings());
+                    placer.placeAll(
+                            total - count,
+                            replicationFactor,
+                            node ->
+                                    ReplicaShareValidator.freeOn(
+                                            node, command.requester(), topic.owner(), context));
         }
-        if (total > count && added.isEmpty()) {
-            return CreateTopicDecider.rejectLimitExceeded(context.settings());
-        }
-        var aboveShare =
-                ReplicaShareValidator.validate(command.requester(), topic.owner(), added, context);
-        if (aboveShare.isPresent()) {
-            return aboveShare.get();
+        var aboveLimit = validateLimits(command, topic, added, context);
+        if (aboveLimit.isPresent()) {
+            return aboveLimit.get();
         }
         var records =
                 new ArrayList<MetadataRecord>(
@@ -77,5 +83,17 @@ final class AlterTopicDecider {
                 command.validateOnly() ? List.of() : records,
                 new CommandResult.TopicCreatedOrAltered(
                         topic.topicId(), topic.name(), count, added));
+    }
+
+    private static Optional<ControllerDecision> validateLimits(
+            AlterTopic command,
+            TopicImage topic,
+            List<PartitionState> added,
+            DecisionContext context) {
+        return ReplicaLimitValidator.validate(added, context)
+                .or(
+                        () ->
+                                ReplicaShareValidator.validate(
+                                        command.requester(), topic.owner(), added, context));
     }
 }

@@ -6,6 +6,7 @@ import dev.weir.common.IsrMember;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.StableConstants;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.common.ArgumentChecks;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.record.LossAcknowledged;
@@ -276,6 +277,8 @@ public sealed interface ControllerCommand {
     ///   copies taken before it ran
     /// @param offlineDirectories the directories that are unavailable to this process
     /// @param tornJournalDirectories the directories whose journal ended in an invalid frame
+    /// @param maxReplicas the number of replicas that fit the process's heap; empty unless the
+    ///   controller [accepts it][CommandResult.CurrentRegistration]
     record RegisterBroker(
             int nodeId,
             UUID incarnation,
@@ -291,7 +294,8 @@ public sealed interface ControllerCommand {
             List<UUID> lastIncarnations,
             List<UUID> staleDirectories,
             List<UUID> offlineDirectories,
-            List<UUID> tornJournalDirectories)
+            List<UUID> tornJournalDirectories,
+            OptionalInt maxReplicas)
             implements ControllerCommand {
 
         /// Validates the arguments, which come from another node.
@@ -310,18 +314,56 @@ public sealed interface ControllerCommand {
                                 + " and directories "
                                 + directories);
             }
+            maxReplicas.ifPresent(limit -> ArgumentChecks.atLeast(1, limit, "maxReplicas"));
             if (directories.stream().distinct().count() != directories.size()) {
                 throw new IllegalArgumentException("duplicate log directory id in " + directories);
             }
         }
 
+        /// Creates a registration without a limit on replicas.
+        public RegisterBroker(
+                int nodeId,
+                UUID incarnation,
+                long replacesRegistration,
+                Endpoint clientEndpoint,
+                Endpoint internalEndpoint,
+                Optional<String> rack,
+                List<UUID> directories,
+                int weirVersionMin,
+                int weirVersionMax,
+                boolean isSameBoot,
+                List<UUID> unprovenDirectories,
+                List<UUID> lastIncarnations,
+                List<UUID> staleDirectories,
+                List<UUID> offlineDirectories,
+                List<UUID> tornJournalDirectories) {
+            this(
+                    nodeId,
+                    incarnation,
+                    replacesRegistration,
+                    clientEndpoint,
+                    internalEndpoint,
+                    rack,
+                    directories,
+                    weirVersionMin,
+                    weirVersionMax,
+                    isSameBoot,
+                    unprovenDirectories,
+                    lastIncarnations,
+                    staleDirectories,
+                    offlineDirectories,
+                    tornJournalDirectories,
+                    OptionalInt.empty());
+        }
+
         /// Returns a copy that replaces the given registration and has the given unproven
         /// directories.
-        public RegisterBroker replacing(long registrationNumber, List<UUID> unproven) {
+        public RegisterBroker replacing(
+                CommandResult.CurrentRegistration current, List<UUID> unproven) {
             return new RegisterBroker(
                     nodeId,
                     incarnation,
-                    registrationNumber,
+                    current.registrationNumber(),
                     clientEndpoint,
                     internalEndpoint,
                     rack,
@@ -333,7 +375,8 @@ public sealed interface ControllerCommand {
                     lastIncarnations,
                     staleDirectories,
                     offlineDirectories,
-                    tornJournalDirectories);
+                    tornJournalDirectories,
+                    current.acceptsReplicaLimit() ? maxReplicas : OptionalInt.empty());
         }
     }
 

@@ -13,7 +13,8 @@ package dev.weir.metadata.controller.core;
 ///   in-flight capacity
 /// @param defaultPartitions the partition count of a topic that is created without one
 /// @param maxPartitionsPerBatch the maximum number of partitions that one command can create
-/// @param maxReplicasPerBroker the maximum number of replicas on one broker
+/// @param maxReplicasPerBroker the maximum number of replicas on a broker whose registration has no
+///   limit
 /// @param verifiesRemainingReplica whether a reassignment waits in the stage
 ///   [ReassignmentStage.Verifying]; only the simulator turns this off
 public record ControllerSettings(

@@ -69,6 +69,7 @@ final class CreateTopicDecider {
                 command.replicationFactor().orElse(command.replicaAssignment().getFirst().size());
         return assignment
                 .validate(partitions, replicationFactor, context.image().brokers())
+                .or(() -> validateCount(command, partitions, replicationFactor, context))
                 .orElseGet(() -> create(command, assignment.place(context), context));
     }
 
@@ -87,24 +88,45 @@ final class CreateTopicDecider {
         if (!isPossible) {
             return rejectReplicationFactor("replication factor " + replicationFactor, context);
         }
-        var placer = new ReplicaPlacer(context.image(), brokers);
-        return create(
-                command,
-                placeAll(placer, partitions, replicationFactor, context.settings()),
-                context);
+        var aboveLimit = validateCount(command, partitions, replicationFactor, context);
+        if (aboveLimit.isPresent()) {
+            return aboveLimit.get();
+        }
+        var owner = owner(command, context);
+        var states =
+                new ReplicaPlacer(context.image(), brokers)
+                        .placeAll(
+                                partitions,
+                                replicationFactor,
+                                node -> ReplicaShareValidator.freeOn(node, owner, owner, context));
+        return create(command, states, context);
     }
 
-    /// @param states the new partitions; empty if they would exceed a limit
+    /// The few internal topics are exempt from the limits. They are created on first use, so a full
+    /// cluster could otherwise never serve groups or transactions.
+    private static boolean isLimited(CreateTopic command) {
+        return !command.isInternal();
+    }
+
+    private static Optional<ControllerDecision> validateCount(
+            CreateTopic command, int partitions, int replicationFactor, DecisionContext context) {
+        return ReplicaLimitValidator.validateCount(partitions, replicationFactor, context)
+                .filter(_ -> isLimited(command));
+    }
+
+    private static ResourceOwner owner(CreateTopic command, DecisionContext context) {
+        return context.image().featureLevel() >= FeatureLevelSet.CLIENT_ISOLATION_LEVEL
+                ? command.owner()
+                : ResourceOwner.UNKNOWN;
+    }
+
     private static ControllerDecision create(
             CreateTopic command, List<PartitionState> states, DecisionContext context) {
-        if (states.isEmpty()) {
-            return rejectLimitExceeded(context.settings());
-        }
-        var owner =
-                context.image().featureLevel() >= FeatureLevelSet.CLIENT_ISOLATION_LEVEL
-                        ? command.owner()
-                        : ResourceOwner.UNKNOWN;
-        var rejection = ReplicaShareValidator.validate(owner, owner, states, context);
+        var owner = owner(command, context);
+        var rejection =
+                ReplicaLimitValidator.validate(states, context)
+                        .filter(_ -> isLimited(command))
+                        .or(() -> ReplicaShareValidator.validate(owner, owner, states, context));
         if (rejection.isPresent()) {
             return rejection.get();
         }
@@ -154,28 +176,6 @@ final class CreateTopicDecider {
         };
     }
 
-    /// Assigns replicas to `partitions` new partitions. Returns their states, or an empty list if a
-    /// limit would be exceeded.
-    static List<PartitionState> placeAll(
-            ReplicaPlacer placer,
-            int partitions,
-            int replicationFactor,
-            ControllerSettings settings) {
-        if (partitions > settings.maxPartitionsPerBatch()) {
-            return List.of();
-        }
-        var states = new ArrayList<PartitionState>();
-        for (var partition = 0; partition < partitions; partition++) {
-            states.add(placer.place(replicationFactor));
-            // Stop early, because the states of a topic far above the limit might not fit the heap.
-            if (states.size() % 1_000 == 0
-                    && placer.maxReplicasPerBroker() > settings.maxReplicasPerBroker()) {
-                break;
-            }
-        }
-        return placer.maxReplicasPerBroker() > settings.maxReplicasPerBroker() ? List.of() : states;
-    }
-
     static List<PartitionCreated> partitionRecords(
             UUID topicId, int firstPartition, List<PartitionState> states) {
         var records = new ArrayList<PartitionCreated>();
@@ -183,20 +183,6 @@ final class CreateTopicDecider {
             records.add(new PartitionCreated(topicId, firstPartition + records.size(), state));
         }
         return records;
-    }
-
-    static ControllerDecision rejectLimitExceeded(ControllerSettings settings) {
-        return ControllerDecision.reject(
-                Code.LIMIT_EXCEEDED,
-                "partition limit exceeded: a request can create at most "
-                        + settings.maxPartitionsPerBatch()
-                        + " partitions, and a broker can hold at most "
-                        + settings.maxReplicasPerBroker()
-                        + " replicas"
-                        + (settings.maxReplicasPerBroker()
-                                        < ControllerSettings.DEFAULT.maxReplicasPerBroker()
-                                ? " with this heap size (WEIR_HEAP)"
-                                : ""));
     }
 
     private static CommandResult result(TopicImage topic) {

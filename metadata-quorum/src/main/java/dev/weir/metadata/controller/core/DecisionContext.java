@@ -6,6 +6,7 @@ import dev.weir.metadata.config.LeaderBalanceConfig;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicLimits;
 import dev.weir.metadata.record.PartitionState;
 
 import java.util.Comparator;
@@ -54,6 +55,10 @@ record DecisionContext(
         return image.brokers().assignable().stream()
                 .sorted(Comparator.comparing(broker -> !isActive(broker)))
                 .toList();
+    }
+
+    TopicLimits topicLimits() {
+        return new TopicLimits(image.brokers(), settings.maxReplicasPerBroker());
     }
 
     /// Returns whether a broker is neither fenced nor shutting down.

@@ -36,13 +36,9 @@ record ExplicitAssignment(List<List<Integer>> replicas, int firstPartition) {
         return Optional.empty();
     }
 
-    /// Returns the initial states of a valid assignment, or an empty list if a limit would be
-    /// exceeded.
+    /// Returns the initial states of a valid assignment.
     List<PartitionState> place(DecisionContext context) {
-        var settings = context.settings();
-        if (replicas.size() > settings.maxPartitionsPerBatch()) {
-            return List.of();
-        }
+
         var brokers = context.image().brokers();
         var placer = new ReplicaPlacer(context.image(), context.usableBrokers());
         var states = new ArrayList<PartitionState>();
@@ -53,7 +49,7 @@ record ExplicitAssignment(List<List<Integer>> replicas, int firstPartition) {
                                     .map(node -> brokers.broker(node).orElseThrow())
                                     .toList()));
         }
-        return placer.maxReplicasPerBroker() > settings.maxReplicasPerBroker() ? List.of() : states;
+        return states;
     }
 
     private static Optional<String> findProblem(

@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.config.ReassignmentConfig;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
@@ -16,8 +17,8 @@ import java.util.TreeMap;
 
 /// Moves partitions towards their target replicas (KIP-455, ADR 0030).
 ///
-/// 1. The new replicas are appended to the replica list, for at most [#MAX_INCOMING_PER_NODE]
-///    partitions per receiving node at a time.
+/// 1. The new replicas are appended to the replica list, for at most
+///    [ReassignmentConfig#maxConcurrent] partitions per receiving node at a time.
 /// 2. They catch up and join the ISR like any other follower. If the target is instead a single one
 ///    of the existing replicas, that one verifies its log; see [VerifiedReplicasDecider].
 /// 3. One record then removes the other replicas, sets the replication factor and, if the leader
@@ -27,11 +28,8 @@ import java.util.TreeMap;
 /// so any controller continues where the previous one stopped. An instance computes one batch.
 final class ReassignmentScheduler {
 
-    /// The maximum number of new replicas that catch up on one node at a time. A low number
-    /// completes the first partitions early, which frees their old disk space.
-    static final int MAX_INCOMING_PER_NODE = 4;
-
     private final DecisionContext context;
+    private final int maxIncomingPerNode;
 
     /// The number of new replicas that are catching up, by node id.
     private final TreeMap<Integer, Integer> incoming = new TreeMap<>();
@@ -41,6 +39,7 @@ final class ReassignmentScheduler {
 
     private ReassignmentScheduler(DecisionContext context) {
         this.context = context;
+        maxIncomingPerNode = ReassignmentConfig.maxConcurrent(context.image().configs());
     }
 
     /// Returns the next batch of reassignment steps, or an empty list if all reassignments are
@@ -87,8 +86,7 @@ final class ReassignmentScheduler {
         if (!state.isReassigning()
                 || !(stage(id, state, context) instanceof ReassignmentStage.Queued(var nodes))
                 || nodes.stream()
-                        .anyMatch(
-                                node -> incoming.getOrDefault(node, 0) >= MAX_INCOMING_PER_NODE)) {
+                        .anyMatch(node -> incoming.getOrDefault(node, 0) >= maxIncomingPerNode)) {
             return state;
         }
         if (placer == null) {

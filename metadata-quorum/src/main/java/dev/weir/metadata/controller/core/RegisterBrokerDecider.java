@@ -54,7 +54,12 @@ final class RegisterBrokerDecider {
                         .flatMap(broker -> broker.failedDirectories().stream())
                         .toList();
         return ControllerDecision.accept(
-                new CommandResult.CurrentRegistration(registrationNumber(nodeId, context), failed));
+                new CommandResult.CurrentRegistration(
+                        registrationNumber(nodeId, context), failed, acceptsReplicaLimit(context)));
+    }
+
+    private static boolean acceptsReplicaLimit(DecisionContext context) {
+        return context.image().featureLevel() >= FeatureLevelSet.GROWTH_LEVEL;
     }
 
     /// Returns whether the command is a retry or is stale, so that [#decide] would not register a
@@ -123,7 +128,8 @@ final class RegisterBrokerDecider {
                         command.rack(),
                         command.directories(),
                         command.weirVersionMin(),
-                        command.weirVersionMax());
+                        command.weirVersionMax(),
+                        acceptsReplicaLimit(context) ? command.maxReplicas() : OptionalInt.empty());
         records.add(new BrokerRegistered(registration));
         records.addAll(MembershipDecider.onRegistered(registration, context.image()));
         records.addAll(directoryChanges(command, context));

@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.IntToLongFunction;
 
 /// Assigns the replicas of new partitions to brokers, spreading them across racks and balancing the
 /// load.
@@ -22,6 +23,9 @@ import java.util.UUID;
 /// regardless of other topics, so that a new broker does not receive all of the next topic. Only
 /// the remainder goes to the brokers with the lowest total load. A partition reuses a rack only
 /// when every other rack has one of its replicas.
+///
+/// A broker that is at its limit receives a replica only if the replication factor or the racks
+/// leave no other choice. The caller then rejects the placement.
 ///
 /// A broker that is fenced or shutting down receives a replica only if there are too few active
 /// brokers. That replica starts outside the ISR and does not lead.
@@ -36,6 +40,7 @@ final class ReplicaPlacer {
         final String rack;
         long replicas;
         long leaderships;
+        long maxReplicas = Long.MAX_VALUE;
 
         /// The counts for the topic being placed only.
         int topicReplicas;
@@ -49,8 +54,13 @@ final class ReplicaPlacer {
             leaderships = counts.preferredLeaders().of(broker.nodeId());
         }
 
+        boolean isFull() {
+            return replicas >= maxReplicas;
+        }
+
         int compareAsLeader(Load other) {
-            int order = Integer.compare(topicLeaderships, other.topicLeaderships);
+            int order = Boolean.compare(isFull(), other.isFull());
+            order = order != 0 ? order : Integer.compare(topicLeaderships, other.topicLeaderships);
             order = order != 0 ? order : Long.compare(leaderships, other.leaderships);
             return order != 0 ? order : compareReplicas(other);
         }
@@ -61,7 +71,8 @@ final class ReplicaPlacer {
         }
 
         int compareReplicas(Load other) {
-            int order = Integer.compare(topicReplicas, other.topicReplicas);
+            int order = Boolean.compare(isFull(), other.isFull());
+            order = order != 0 ? order : Integer.compare(topicReplicas, other.topicReplicas);
             return order != 0 ? order : Long.compare(replicas, other.replicas);
         }
     }
@@ -91,6 +102,20 @@ final class ReplicaPlacer {
             (DecisionContext.isActive(load.broker) ? active : inactive).add(load);
         }
         existing.forEach(partition -> count(partition, 0));
+    }
+
+    /// Places several partitions as [#place] does, and returns their initial states.
+    ///
+    /// @param freeOnNode the number of further replicas that fit each node
+    List<PartitionState> placeAll(
+            int partitions, int replicationFactor, IntToLongFunction freeOnNode) {
+        brokers.forEach(
+                (node, load) -> load.maxReplicas = load.replicas + freeOnNode.applyAsLong(node));
+        var states = new ArrayList<PartitionState>();
+        for (var partition = 0; partition < partitions; partition++) {
+            states.add(place(replicationFactor));
+        }
+        return states;
     }
 
     /// Places one partition and returns its initial state. At least one broker must be active.
@@ -183,11 +208,6 @@ final class ReplicaPlacer {
             chosen.add(best.broker);
         }
         return chosen;
-    }
-
-    /// Returns the highest replica count of any broker, including the replicas placed so far.
-    int maxReplicasPerBroker() {
-        return brokers.values().stream().mapToInt(load -> (int) load.replicas).max().orElse(0);
     }
 
     /// Chooses the log directory for one more replica on a broker, and counts that replica. It is

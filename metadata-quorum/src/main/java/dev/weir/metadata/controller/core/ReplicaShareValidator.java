@@ -16,7 +16,8 @@ import java.util.TreeMap;
 
 /// Rejects new partitions and reassignments that would give one user more than its [FairShare] of a
 /// broker's replicas. The share applies to each broker, because a client can choose the brokers,
-/// and one full broker prevents all new partitions.
+/// and a full broker prevents the new partitions that need it. New partitions must also fit the
+/// share of the cluster's limit.
 ///
 /// Only users are limited. Super users, nodes and the clients of a cluster without authentication
 /// may create replicas up to the limit.
@@ -35,21 +36,44 @@ final class ReplicaShareValidator {
         if (requester.kind() != ResourceOwner.Kind.USER) {
             return Optional.empty();
         }
-        var addedByNode = new TreeMap<Integer, Integer>();
-        for (var state : added) {
-            state.replicas().forEach(node -> addedByNode.merge(node, 1, Integer::sum));
-        }
-        var owner = TopicImage.payerFor(topicOwner);
-        var payers = owner.equals(requester) ? List.of(owner) : List.of(requester, owner);
-        for (var entry : addedByNode.entrySet()) {
+        var payers = payers(requester, topicOwner);
+        long total = 0;
+        for (var entry : ReplicaLimitValidator.countByNode(added).entrySet()) {
             var share = shareOf(entry.getKey(), payers, context);
             for (var payer : payers) {
                 if (!share.admits(payer, entry.getValue())) {
-                    return Optional.of(reject(entry.getKey(), entry.getValue(), share, payer));
+                    return Optional.of(
+                            reject("on node " + entry.getKey(), entry.getValue(), share, payer));
                 }
+            }
+            total += entry.getValue();
+        }
+        var share = shareOfCluster(payers, context);
+        for (var payer : payers) {
+            if (!share.admits(payer, total)) {
+                return Optional.of(reject("in the cluster", total, share, payer));
             }
         }
         return Optional.empty();
+    }
+
+    /// Returns the number of replicas that the requester may add to a topic on one node.
+    static long freeOn(
+            int nodeId,
+            ResourceOwner requester,
+            ResourceOwner topicOwner,
+            DecisionContext context) {
+        if (requester.kind() != ResourceOwner.Kind.USER) {
+            return ReplicaLimitValidator.freeOn(nodeId, context);
+        }
+        var payers = payers(requester, topicOwner);
+        var share = shareOf(nodeId, payers, context);
+        return payers.stream().mapToLong(share::ordinaryShareLeft).min().orElseThrow();
+    }
+
+    private static List<ResourceOwner> payers(ResourceOwner requester, ResourceOwner topicOwner) {
+        var owner = TopicImage.payerFor(topicOwner);
+        return owner.equals(requester) ? List.of(owner) : List.of(requester, owner);
     }
 
     /// Returns a rejection if a reassignment gives the topics of a user more than their share of a
@@ -74,7 +98,7 @@ final class ReplicaShareValidator {
                 int growth = entry.getValue();
                 share.add(owner, -growth);
                 if (!share.admits(owner, growth)) {
-                    return Optional.of(reject(node.getKey(), growth, share, owner));
+                    return Optional.of(reject("on node " + node.getKey(), growth, share, owner));
                 }
                 share.add(owner, growth);
             }
@@ -97,24 +121,34 @@ final class ReplicaShareValidator {
     private static FairShare shareOf(
             int nodeId, Collection<ResourceOwner> payers, DecisionContext context) {
         var counts = context.image().topics().counts();
-        var share = new FairShare(context.settings().maxReplicasPerBroker());
+        var share = new FairShare(context.topicLimits().replicasOfNode(nodeId));
         payers.forEach(payer -> share.add(payer, counts.replicasOf(payer, nodeId)));
         share.add(ResourceOwner.SYSTEM, counts.replicas().of(nodeId) - share.used());
         return share;
     }
 
+    private static FairShare shareOfCluster(List<ResourceOwner> payers, DecisionContext context) {
+        var counts = context.image().topics().counts();
+        var share = new FairShare(context.topicLimits().replicasOfCluster().orElse(Long.MAX_VALUE));
+        for (int node : counts.replicas().byKey().keySet()) {
+            payers.forEach(payer -> share.add(payer, counts.replicasOf(payer, node)));
+        }
+        share.add(ResourceOwner.SYSTEM, counts.replicas().total() - share.used());
+        return share;
+    }
+
     private static ControllerDecision reject(
-            int nodeId, int count, FairShare share, ResourceOwner payer) {
+            String location, long count, FairShare share, ResourceOwner payer) {
         var name =
                 payer.kind() == ResourceOwner.Kind.USER
                         ? payer.toString()
                         : "the topics that no user owns";
         return ControllerDecision.reject(
                 CommandRejection.Code.LIMIT_EXCEEDED,
-                "partition limit exceeded: %d more replicas on node %d do not fit the share of %s, with %d of the %d replicas there (limit %d); delete unused topics, use fewer partitions, or ask a super user"
+                "partition limit exceeded: %d more replicas %s do not fit the share of %s, with %d of the %d replicas there (limit %d); delete unused topics, use fewer partitions, or ask a super user to create them or to increase WEIR_HEAP"
                         .formatted(
                                 count,
-                                nodeId,
+                                location,
                                 name,
                                 share.usedBy(payer),
                                 share.used(),

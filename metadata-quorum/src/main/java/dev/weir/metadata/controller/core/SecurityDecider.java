@@ -26,9 +26,6 @@ import java.util.stream.Stream;
 /// Handles a [SecurityCommand]. Each item is checked against the state that the items before it
 /// leave, and an item that changes nothing writes no record. An instance serves one command.
 final class SecurityDecider {
-    /// The maximum number of users, of ACLs, and of quota entities in a cluster. Every node holds
-    /// all of them in memory.
-    static final int MAX_ENTRIES = 100_000;
 
     private final List<MetadataRecord> records = new ArrayList<>();
     private SecurityImage security;
@@ -232,12 +229,12 @@ final class SecurityDecider {
     }
 
     private static Optional<CommandRejection> checkCapacity(int count, String entries) {
-        return count < MAX_ENTRIES
+        return count < SecurityImage.MAX_ENTRIES
                 ? Optional.empty()
                 : reject(
                         Code.SECURITY_LIMIT_EXCEEDED,
                         "the cluster has the maximum of %d %s; delete some first"
-                                .formatted(MAX_ENTRIES, entries));
+                                .formatted(SecurityImage.MAX_ENTRIES, entries));
     }
 
     private static ControllerDecision tooManyItems(int count, int maxItems) {

@@ -19,11 +19,6 @@ import java.util.Optional;
 /// share, and internal topics are never rejected.
 final class TopicConfigShareValidator {
 
-    /// The limit is this much for each replica that a broker may host, and so follows the heap.
-    private static final int LIMIT_BYTES_PER_REPLICA = 2 << 10;
-
-    private static final int MIN_LIMIT_BYTES = 1 << 20;
-
     private TopicConfigShareValidator() {}
 
     /// Returns `decision`, or a rejection if the configuration in its records does not fit.
@@ -53,9 +48,7 @@ final class TopicConfigShareValidator {
         if (growthBytes <= 0 || TopicNameValidator.isInternal(topic.name())) {
             return Optional.empty();
         }
-        long limitBytes =
-                (long) context.settings().maxReplicasPerBroker() * LIMIT_BYTES_PER_REPLICA;
-        var share = new FairShare(Math.max(MIN_LIMIT_BYTES, limitBytes));
+        var share = new FairShare(context.topicLimits().configBytes());
         before.byKey().forEach(share::add);
         if (share.admits(topic.payer(), growthBytes)) {
             return Optional.empty();
@@ -63,7 +56,7 @@ final class TopicConfigShareValidator {
         return Optional.of(
                 ControllerDecision.reject(
                         CommandRejection.Code.INVALID_CONFIG,
-                        "%d more bytes of topic configuration do not fit into memory: %s; remove unused topics or configuration keys"
+                        "%d more bytes of topic configuration do not fit into memory: %s; remove unused topics or configuration keys, or increase WEIR_HEAP on all nodes"
                                 .formatted(growthBytes, share.describe(topic.payer(), "bytes"))));
     }
 }

@@ -291,6 +291,7 @@ public final class CommandCodec {
                         .setOfflineDirectories(bytes(command.offlineDirectories()))
                         .setTornJournalDirectories(bytes(command.tornJournalDirectories()));
         command.rack().ifPresent(message::setRack);
+        command.maxReplicas().ifPresent(message::setMaxReplicas);
         return message.build();
     }
 
@@ -310,7 +311,10 @@ public final class CommandCodec {
                 ids(message.getDirectoryUsers()),
                 ids(message.getOlderDirectories()),
                 ids(message.getOfflineDirectories()),
-                ids(message.getTornJournalDirectories()));
+                ids(message.getTornJournalDirectories()),
+                message.hasMaxReplicas()
+                        ? OptionalInt.of(message.getMaxReplicas())
+                        : OptionalInt.empty());
     }
 
     private static AlterPartition isr(ControllerCommand.AlterPartition command) {

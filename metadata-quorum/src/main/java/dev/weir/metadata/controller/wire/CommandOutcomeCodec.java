@@ -143,8 +143,9 @@ public final class CommandOutcomeCodec {
                             DeleteTopicResult.newBuilder()
                                     .setTopicId(bytes(topicId))
                                     .setName(name));
-            case CommandResult.CurrentRegistration(var number, var failed) ->
+            case CommandResult.CurrentRegistration(var number, var failed, var acceptsLimit) ->
                     message.setCurrentRegistration(number)
+                            .setAcceptsReplicaLimit(acceptsLimit)
                             .addAllFailedDirectoryIds(
                                     failed.stream().map(id -> bytes(id)).toList());
             case CommandResult.Registered(var number) -> message.setRegistered(number);
@@ -199,7 +200,8 @@ public final class CommandOutcomeCodec {
                             message.getCurrentRegistration(),
                             message.getFailedDirectoryIdsList().stream()
                                     .map(MetadataProtoConverter::id)
-                                    .toList());
+                                    .toList(),
+                            message.getAcceptsReplicaLimit());
             case REGISTERED -> new CommandResult.Registered(message.getRegistered());
             case SHUTDOWN_PROGRESS ->
                     new CommandResult.ShutdownProgress(message.getShutdownProgress());

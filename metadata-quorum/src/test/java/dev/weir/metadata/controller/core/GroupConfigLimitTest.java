@@ -28,7 +28,8 @@ class GroupConfigLimitTest {
     @Test
     void onlySuperUsersConfigureFurtherGroupsAtTheLimit() {
         var records = new ArrayList<MetadataRecord>();
-        for (int i = 0; i < GroupConfigKeys.MAX_GROUPS; i++) {
+        records.add(new ConfigSet(new ConfigScope.Cluster(), "group.configs.max", "3"));
+        for (int i = 0; i < 3; i++) {
             records.add(new ConfigSet(new ConfigScope.Group("group-" + i), KEY, "10000"));
         }
         var image = ControllerFixtures.live(1).with(records);

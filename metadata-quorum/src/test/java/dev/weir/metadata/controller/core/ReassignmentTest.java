@@ -349,11 +349,22 @@ class ReassignmentTest {
         for (var index = 0; index < 10; index++) {
             apply(decide(new TopicIdPartition(TOPIC, index), 1, 2, 4));
         }
-        assertThat(replicasOn(4)).isEqualTo(ReassignmentScheduler.MAX_INCOMING_PER_NODE);
+        assertThat(replicasOn(4)).isEqualTo(4);
 
         setIsr(1, 2, 3, 4);
 
-        assertThat(replicasOn(4)).isEqualTo(ReassignmentScheduler.MAX_INCOMING_PER_NODE + 1);
+        assertThat(replicasOn(4)).isEqualTo(5);
+
+        image =
+                image.with(
+                        List.of(
+                                new ConfigSet(
+                                        new ConfigScope.Cluster(),
+                                        "replica.reassignment.max.concurrent",
+                                        "7")));
+        apply(decide(new TopicIdPartition(TOPIC, 9), 1, 2, 4));
+
+        assertThat(replicasOn(4)).isEqualTo(8);
     }
 
     @Test

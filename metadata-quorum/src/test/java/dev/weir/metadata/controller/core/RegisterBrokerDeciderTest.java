@@ -65,9 +65,9 @@ class RegisterBrokerDeciderTest {
 
         // When, Then
         assertThat(accepted(RegisterBrokerDecider.currentRegistration(2, context)).result())
-                .isEqualTo(new CurrentRegistration(2, List.of()));
+                .isEqualTo(new CurrentRegistration(2, List.of(), true));
         assertThat(accepted(RegisterBrokerDecider.currentRegistration(9, context)).result())
-                .isEqualTo(new CurrentRegistration(0, List.of()));
+                .isEqualTo(new CurrentRegistration(0, List.of(), true));
         assertThat(decide(register(2, NEXT, 2, true, directory(2)), context).result())
                 .isEqualTo(new Registered(4));
         assertThat(

@@ -423,7 +423,7 @@ class SecurityDeciderTest {
         image =
                 image.with(
                         items(
-                                SecurityDecider.MAX_ENTRIES,
+                                SecurityImage.MAX_ENTRIES,
                                 i ->
                                         new SecurityRecord.AclCreated(
                                                 topic("t" + i, AclPermission.ALLOW))));

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.admission.ConnectionAdmission;
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.limits.ResourceUsageRegistry;
+import dev.weir.broker.limits.SegmentMemory;
+import dev.weir.broker.limits.TopicMemory;
+import dev.weir.common.LimitUsage;
+import dev.weir.metadata.config.GroupConfigKeys;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.SecurityImage;
+import dev.weir.metadata.image.TopicLimits;
+import dev.weir.metadata.image.TopicsImage;
+import dev.weir.replica.storage.DataDirectories;
+
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+
+/// Registers a node's limits on stored state and connections, so that `weir cluster limits`, the
+/// metrics and the cluster's health show them.
+///
+/// @param metadata the node's latest metadata image
+record LimitWiring(
+        BrokerConfig config, ResourceUsageRegistry registry, Supplier<ClusterImage> metadata) {
+
+    void registerStoredState(DataDirectories data) {
+        int nodeId = config.nodeId();
+        registry.registerLimit(() -> TopicMemory.replicasOfNode(topics(), nodeId, topicLimits()));
+        registry.registerLimit(
+                () -> TopicMemory.replicasOfCluster(topics(), nodeId, topicLimits()));
+        registry.registerLimit(() -> TopicMemory.configs(topics(), topicLimits()));
+        registry.registerLimit(this::groupConfigs);
+        registerSecurityLimit(
+                "users",
+                security -> security.credentials().size(),
+                "use certificates or tokens instead of passwords");
+        registerSecurityLimit("acls", security -> security.acls().size(), "grant access by prefix");
+        registerSecurityLimit("quotas", security -> security.quotas().size(), "use default quotas");
+        registry.registerWithoutWarning(
+                () -> TopicMemory.usage(topics(), nodeId, topicLimits().replicasOfNode(nodeId)));
+        registry.registerWithoutWarning(
+                () ->
+                        SegmentMemory.usage(
+                                data.partitions().all(), topics(), MemoryLimits.segmentBytes()));
+        registerCache(
+                "open-files",
+                data::openFiles,
+                ComponentConfigs.DESCRIPTORS.logFiles(),
+                "increase ulimit -n and WEIR_HEAP");
+        registerCache(
+                "mapped-segments",
+                data::mappingCount,
+                MappingLimit.ofThisProcess(),
+                "increase vm.max_map_count and WEIR_HEAP");
+    }
+
+    void registerConnections(ConnectionAdmission clients, ConnectionAdmission nodes) {
+        var remedy =
+                clients.maxConnections() < ComponentConfigs.DESCRIPTORS.clientConnections()
+                        ? "increase max.connections"
+                        : "increase ulimit -n";
+        var memory = MemoryLimits.of(config);
+        registry.registerLimit(
+                () ->
+                        clients.usage(
+                                "client-connections",
+                                remedy,
+                                memory.connectionBytes(replicaCount())));
+        registry.registerLimit(
+                () ->
+                        nodes.usage(
+                                "node-connections",
+                                "increase ulimit -n and WEIR_HEAP",
+                                Long.MAX_VALUE));
+    }
+
+    private LimitUsage groupConfigs() {
+        var configs = metadata.get().configs();
+        return LimitUsage.ofCount(
+                "group-configs",
+                configs.groups().size(),
+                GroupConfigKeys.maxGroups(configs),
+                "increase group.configs.max");
+    }
+
+    private void registerSecurityLimit(
+            String name, ToIntFunction<SecurityImage> count, String remedy) {
+        registry.registerLimit(
+                () ->
+                        LimitUsage.ofCount(
+                                name,
+                                count.applyAsInt(metadata.get().security()),
+                                SecurityImage.MAX_ENTRIES,
+                                remedy));
+    }
+
+    private void registerCache(String name, IntSupplier used, int limit, String remedy) {
+        registry.registerLimit(
+                () ->
+                        new LimitUsage(
+                                name,
+                                LimitUsage.Unit.COUNT,
+                                used.getAsInt(),
+                                limit,
+                                /* isMonitored= */ false,
+                                remedy));
+    }
+
+    private int replicaCount() {
+        return Math.toIntExact(topics().counts().replicas().of(config.nodeId()));
+    }
+
+    private TopicsImage topics() {
+        return metadata.get().topics();
+    }
+
+    private TopicLimits topicLimits() {
+        return new TopicLimits(
+                metadata.get().brokers(), ComponentConfigs.defaultMaxReplicas(config));
+    }
+}

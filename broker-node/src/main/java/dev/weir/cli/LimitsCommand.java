@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.cli;
+
+import dev.weir.api.v1.NodeDescription;
+import dev.weir.broker.explain.core.FindingText;
+import dev.weir.broker.status.wire.LimitUsageCodec;
+import dev.weir.client.WeirClient;
+import dev.weir.common.LimitUsage;
+
+import org.jspecify.annotations.Nullable;
+
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BinaryOperator;
+
+/// The `weir cluster limits` command, which shows each limit of the nodes and its use.
+@Command(
+        name = "limits",
+        description = {
+            "Shows each limit, how much of it is in use, and how to raise it. The table shows each"
+                + " limit on the node that is closest to it. JSON has all nodes.",
+            "'weir cluster health' warns at 80%% of a monitored limit. The others are for caches"
+                + " and buffers, which may be full in normal use; see docs/guides/limits.md."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  weir cluster limits",
+            "  weir cluster limits --node 2",
+            "  weir cluster limits --output json"
+        })
+final class LimitsCommand extends ClientCommand {
+
+    @Option(names = "--node", paramLabel = "ID", description = "Show only this node's limits.")
+    private @Nullable Integer nodeId;
+
+    private record Row(int nodeId, LimitUsage usage) {
+
+        double share() {
+            return (double) usage.used() / Math.max(1, usage.limit());
+        }
+
+        String format(long amount) {
+            return usage.unit() == LimitUsage.Unit.BYTES
+                    ? FindingText.bytes(amount)
+                    : Long.toString(amount);
+        }
+    }
+
+    @Override
+    void run(WeirClient client) {
+        var nodes =
+                client.admin().describeNodes().stream()
+                        .filter(node -> nodeId == null || nodeId == node.getNodeId())
+                        .toList();
+        if (nodeId != null && nodes.isEmpty()) {
+            throw new CommandFailedException(
+                    "there is no node " + nodeId + ": 'weir cluster describe' lists the nodes");
+        }
+        if (isJsonOutput()) {
+            var all = nodes.stream().map(LimitsCommand::json).toList();
+            out().println(JsonBuilder.object().put("nodes", all));
+            return;
+        }
+        table(nodes).print(out());
+    }
+
+    /// Returns one row for each limit, the monitored ones first, followed by the nodes that did not
+    /// report.
+    static TextTable table(List<NodeDescription> nodes) {
+        var table = new TextTable("NAME", "NODE", "USED", "LIMIT", "USE", "MONITORED", "REMEDY");
+        for (var row : fullestRows(nodes)) {
+            var usage = row.usage();
+            table.add(
+                    usage.name(),
+                    row.nodeId(),
+                    row.format(usage.used()),
+                    row.format(usage.limit()),
+                    usage.percent() + "%",
+                    usage.isMonitored() ? "yes" : "no",
+                    usage.remedy());
+        }
+        for (var node : nodes) {
+            if (node.getLimitsCount() == 0) {
+                table.add("unknown", node.getNodeId(), "", "", "", "", "");
+            }
+        }
+        return table;
+    }
+
+    private static List<Row> fullestRows(List<NodeDescription> nodes) {
+        var byName = new LinkedHashMap<String, Row>();
+        for (var node : nodes) {
+            for (var message : node.getLimitsList()) {
+                byName.merge(
+                        message.getName(),
+                        new Row(node.getNodeId(), LimitUsageCodec.read(message)),
+                        BinaryOperator.maxBy(Comparator.comparingDouble(Row::share)));
+            }
+        }
+        return byName.values().stream()
+                .sorted(Comparator.comparing(row -> !row.usage().isMonitored()))
+                .toList();
+    }
+
+    /// The limits of a node that did not report are null.
+    private static JsonBuilder json(NodeDescription node) {
+        var limits =
+                node.getLimitsList().stream()
+                        .map(LimitUsageCodec::read)
+                        .map(LimitsCommand::json)
+                        .toList();
+        return JsonBuilder.object()
+                .put("id", node.getNodeId())
+                .put("limits", limits.isEmpty() ? null : limits);
+    }
+
+    private static JsonBuilder json(LimitUsage usage) {
+        return JsonBuilder.object()
+                .put("name", usage.name())
+                .put("unit", usage.unit().name().toLowerCase(Locale.ROOT))
+                .put("used", usage.used())
+                .put("limit", usage.limit())
+                .put("monitored", usage.isMonitored())
+                .put("remedy", usage.remedy());
+    }
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.Counts;
+import dev.weir.metadata.image.TopicLimits;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// Rejects new partitions and reassignments that would exceed the [TopicLimits] on the replicas of
+/// a node or of the cluster.
+///
+/// Only growth is rejected. A node that is above its limit, because it has restarted with a smaller
+/// heap, keeps its replicas and does not prevent new ones on other nodes.
+final class ReplicaLimitValidator {
+
+    private static final String RESTART_REMEDY =
+            "; a node's limit follows its heap only if it has started since 'weir cluster upgrade"
+                + " --finalize'";
+
+    private ReplicaLimitValidator() {}
+
+    /// Returns a rejection if no placement of the new partitions can fit. Call it before placing
+    /// them, because the states of a topic far above the limit might not fit the heap.
+    static Optional<ControllerDecision> validateCount(
+            int partitions, int replicationFactor, DecisionContext context) {
+        int maxPartitions = context.settings().maxPartitionsPerBatch();
+        if (partitions > maxPartitions) {
+            return reject(
+                    "a request can create at most %d partitions, not %d; add the others with further requests"
+                            .formatted(maxPartitions, partitions));
+        }
+        var nodes = context.usableBrokers().stream().map(BrokerState::nodeId).toList();
+        long added = (long) partitions * replicationFactor;
+        long free = nodes.stream().mapToLong(node -> freeOn(node, context)).sum();
+        if (added > free) {
+            return reject(
+                    "the new partitions need %d replicas, but the nodes have memory for only %d more; increase WEIR_HEAP, add nodes, or delete unused topics%s"
+                            .formatted(added, free, restartRemedy(nodes, context)));
+        }
+        return validateCluster(added, context);
+    }
+
+    /// Returns a rejection unless the new partitions fit the nodes on which they have been placed.
+    static Optional<ControllerDecision> validate(
+            List<PartitionState> added, DecisionContext context) {
+        return validateGrowth(countByNode(added), context);
+    }
+
+    /// Returns a rejection unless the target replicas in `after` fit their nodes.
+    static Optional<ControllerDecision> validateReassignment(
+            ClusterImage after, DecisionContext context) {
+        var growth = new TreeMap<>(after.topics().counts().replicas().byKey());
+        replicas(context).byKey().forEach((node, count) -> growth.merge(node, -count, Long::sum));
+        return validateGrowth(growth, context);
+    }
+
+    /// Returns the number of further replicas that fit a node.
+    static long freeOn(int nodeId, DecisionContext context) {
+        return Math.max(
+                0, context.topicLimits().replicasOfNode(nodeId) - replicas(context).of(nodeId));
+    }
+
+    static SortedMap<Integer, Long> countByNode(List<PartitionState> partitions) {
+        var counts = new TreeMap<Integer, Long>();
+        for (var state : partitions) {
+            state.replicas().forEach(node -> counts.merge(node, 1L, Long::sum));
+        }
+        return counts;
+    }
+
+    private static Optional<ControllerDecision> validateGrowth(
+            SortedMap<Integer, Long> growthByNode, DecisionContext context) {
+        long total = 0;
+        for (var entry : growthByNode.entrySet()) {
+            int node = entry.getKey();
+            long growth = entry.getValue();
+            if (growth > freeOn(node, context)) {
+                return reject(
+                        "node %d would host %d replicas, but has memory for %d; increase its WEIR_HEAP, use other nodes, or delete unused topics%s"
+                                .formatted(
+                                        node,
+                                        replicas(context).of(node) + growth,
+                                        context.topicLimits().replicasOfNode(node),
+                                        restartRemedy(List.of(node), context)));
+            }
+            total += growth;
+        }
+        return validateCluster(total, context);
+    }
+
+    private static Optional<ControllerDecision> validateCluster(
+            long growth, DecisionContext context) {
+        long total = replicas(context).total() + growth;
+        long limit = context.topicLimits().replicasOfCluster().orElse(Long.MAX_VALUE);
+        if (growth <= 0 || total <= limit) {
+            return Optional.empty();
+        }
+        return reject(
+                "the cluster would have %d replicas, but its smallest node has memory for the metadata of %d; increase WEIR_HEAP on the node that 'weir cluster limits' shows for cluster-replicas, or delete unused topics"
+                        .formatted(total, limit));
+    }
+
+    private static String restartRemedy(List<Integer> nodes, DecisionContext context) {
+        var limits = context.topicLimits();
+        return nodes.stream().anyMatch(node -> limits.reportedBy(node).isEmpty())
+                ? RESTART_REMEDY
+                : "";
+    }
+
+    private static Counts<Integer> replicas(DecisionContext context) {
+        return context.image().topics().counts().replicas();
+    }
+
+    private static Optional<ControllerDecision> reject(String message) {
+        return Optional.of(
+                ControllerDecision.reject(
+                        CommandRejection.Code.LIMIT_EXCEEDED,
+                        "partition limit exceeded: " + message));
+    }
+}

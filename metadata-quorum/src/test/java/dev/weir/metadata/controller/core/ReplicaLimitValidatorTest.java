@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.common.ResourceOwner;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.controller.core.ControllerCommand.AlterTopic;
+import dev.weir.metadata.controller.core.ControllerCommand.CreateTopic;
+import dev.weir.metadata.controller.core.ControllerCommand.RegisterBroker;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.BrokerUnfenced;
+import dev.weir.metadata.record.FeatureLevelSet;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/// Tests the limits on replicas in a cluster whose nodes have different heaps.
+class ReplicaLimitValidatorTest {
+
+    private static final ResourceOwner ANNA = ResourceOwner.user("anna");
+
+    private ClusterImage image = ControllerFixtures.live(0);
+
+    /// Covers https://github.com/redpanda-data/redpanda/issues/18029.
+    @Test
+    void rejectionNamesTheNodeItsLimitAndTheRemedy() {
+        startNodes(100, 10, 100);
+
+        assertThat(create("orders", 11, 3))
+                .contains("node 2 would host 11 replicas", "memory for 10;", "WEIR_HEAP");
+        assertThat(create("orders", 100_000, 3)).contains("300000", "only 210", "WEIR_HEAP");
+        assertThat(create("orders", 10, 3)).isEmpty();
+        assertThat(
+                        decide(
+                                new AlterTopic(
+                                        new ControllerCommand.TopicRef.ByName("orders"),
+                                        OptionalInt.of(11),
+                                        new TreeMap<>(),
+                                        false,
+                                        List.of(),
+                                        ResourceOwner.SYSTEM)))
+                .contains("node 2");
+    }
+
+    @Test
+    void nodeWithALargeHeapExceedsTheDefaultLimit() {
+        startNodes(40_000);
+
+        assertThat(create("orders", 10_001, 1)).isEmpty();
+    }
+
+    @Test
+    void placementAvoidsFullNodesAndFullShares() {
+        startNodes(10, 100, 100);
+
+        assertThat(createAs(ANNA, "anna", 30, 2)).isEmpty();
+        assertThat(replicasOn(1)).isEqualTo(8);
+        assertThat(create("orders", 30, 2)).isEmpty();
+        assertThat(replicasOn(1)).isEqualTo(10);
+    }
+
+    /// Covers https://github.com/redpanda-data/redpanda/issues/18389.
+    @Test
+    void nodeAboveALoweredLimitBlocksNeitherOtherNodesNorInternalTopics() {
+        startNodes(100, 100);
+        assertThat(create("orders", 40, 1)).isEmpty();
+        assertThat(reassign(2, 2)).isEmpty();
+
+        start(1, 10);
+
+        assertThat(create("more", 5, 1)).isEmpty();
+        assertThat(reassign(1, 1)).contains("node 1 would host 20");
+        assertThat(reassign(0, 2)).isEmpty();
+        assertThat(reassign(2)).as("a cancel").isEmpty();
+        assertThat(
+                        decide(
+                                new CreateTopic(
+                                        new UUID(9, 9),
+                                        "__consumer_offsets",
+                                        OptionalInt.of(24),
+                                        OptionalInt.of(2),
+                                        new TreeMap<>(),
+                                        false,
+                                        true)))
+                .isEmpty();
+    }
+
+    @Test
+    void smallestNodeLimitsTheMetadataOfTheCluster() {
+        startNodes(5, 1_000);
+
+        assertThat(create("orders", 101, 1)).contains("the metadata of 100;");
+        assertThat(createAs(ANNA, "anna", 81, 1)).contains("in the cluster", "limit 100)");
+        assertThat(createAs(ANNA, "anna", 80, 1)).isEmpty();
+        assertThat(create("orders", 20, 1)).isEmpty();
+    }
+
+    @Test
+    void limitIsNeitherSentNorStoredWhileOlderNodesMayRun() {
+        image =
+                ClusterImage.EMPTY.with(
+                        List.of(
+                                new FeatureLevelSet(
+                                        FeatureLevelSet.WEIR_VERSION,
+                                        FeatureLevelSet.GROWTH_LEVEL - 1)));
+
+        assertThat(registration(1, 40_000).replacing(current(1), List.of()).maxReplicas())
+                .isEmpty();
+        assertThat(decide(registration(1, 40_000))).isEmpty();
+        image = image.with(List.of(new BrokerUnfenced(1, 1)));
+        assertThat(create("orders", 10_001, 1)).contains("only 10000", "--finalize");
+    }
+
+    private void startNodes(int... limits) {
+        for (int i = 0; i < limits.length; i++) {
+            start(i + 1, limits[i]);
+        }
+    }
+
+    private void start(int nodeId, int limit) {
+        assertThat(decide(registration(nodeId, limit).replacing(current(nodeId), List.of())))
+                .isEmpty();
+        image =
+                image.with(
+                        List.of(
+                                new BrokerUnfenced(
+                                        nodeId, image.brokers().lastRegistrationNumber())));
+    }
+
+    private CommandResult.CurrentRegistration current(int nodeId) {
+        var decision =
+                RegisterBrokerDecider.currentRegistration(
+                        nodeId, ControllerFixtures.allLive(image));
+        return (CommandResult.CurrentRegistration) ControllerFixtures.accepted(decision).result();
+    }
+
+    private static RegisterBroker registration(int nodeId, int limit) {
+        var node = ControllerFixtures.registration(nodeId, 1, Optional.empty());
+        return new RegisterBroker(
+                nodeId,
+                new UUID(nodeId, limit),
+                0,
+                node.clientEndpoint(),
+                node.internalEndpoint(),
+                node.rack(),
+                node.directories(),
+                node.weirVersionMin(),
+                node.weirVersionMax(),
+                true,
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                OptionalInt.of(limit));
+    }
+
+    private long replicasOn(int nodeId) {
+        return image.topics().counts().replicas().of(nodeId);
+    }
+
+    private String create(String name, int partitions, int replicationFactor) {
+        return createAs(ResourceOwner.SYSTEM, name, partitions, replicationFactor);
+    }
+
+    private String createAs(
+            ResourceOwner owner, String name, int partitions, int replicationFactor) {
+        return decide(
+                new CreateTopic(
+                        new UUID(1, name.hashCode()),
+                        name,
+                        OptionalInt.of(partitions),
+                        OptionalInt.of(replicationFactor),
+                        new TreeMap<>(),
+                        false,
+                        false,
+                        List.of(),
+                        owner));
+    }
+
+    private String reassign(int partition, Integer... target) {
+        var id =
+                new TopicIdPartition(
+                        image.topics().topic("orders").orElseThrow().topicId(), partition);
+        return decide(
+                new ControllerCommand.AlterReassignments(
+                        new TreeMap<>(Map.of(id, List.of(target))), false));
+    }
+
+    /// Applies a command. Returns the message of its rejection, or an empty string.
+    private String decide(ControllerCommand command) {
+        var decision = CommandDispatcher.decide(command, ControllerFixtures.allLive(image));
+        if (decision instanceof ControllerDecision.Reject(var rejection)) {
+            return rejection.message();
+        }
+        image = image.with(ControllerFixtures.accepted(decision).records());
+        return "";
+    }
+}
