@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common;
 
+import org.jspecify.annotations.Nullable;
+
 import java.util.Optional;
 import java.util.UUID;
 
@@ -50,6 +52,20 @@ public record TopicIdPartition(UUID topicId, int partition)
     public int compareTo(TopicIdPartition other) {
         int order = topicId.compareTo(other.topicId);
         return order != 0 ? order : Integer.compare(partition, other.partition);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof TopicIdPartition id
+                && partition == id.partition
+                && topicId.equals(id.topicId);
+    }
+
+    /// Scatters the partitions of a topic. Consecutive hash codes make the tables of `Set.copyOf`
+    /// and `Map.copyOf`, which probe linearly, take thousands of comparisons for each lookup.
+    @Override
+    public int hashCode() {
+        return topicId.hashCode() + partition * 0x9E3779B9;
     }
 
     @Override

@@ -4,6 +4,7 @@ package dev.weir.diskspace;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.nio.file.Path;
@@ -31,6 +32,9 @@ public record DiskSpace(long totalBytes, long freeBytes, long totalInodes, long 
         /// More than the size of `struct statvfs`, whose first fields all have 64 bits.
         static final int FIELDS = 32;
 
+        static final int F_FRSIZE = 1;
+        static final int F_BLOCKS = 2;
+        static final int F_BAVAIL = 4;
         static final int F_FILES = 5;
         static final int F_FAVAIL = 7;
 
@@ -47,25 +51,36 @@ public record DiskSpace(long totalBytes, long freeBytes, long totalInodes, long 
     /// Measures the file system of `path`. Everything is unknown if the path does not exist. Blocks
     /// if the disk hangs.
     public static DiskSpace of(Path path) {
+        if (HAS_STATVFS) {
+            return statvfs(path);
+        }
         var file = path.toFile();
-        var bytesOnly = new DiskSpace(file.getTotalSpace(), file.getUsableSpace(), 0, 0);
-        return HAS_STATVFS ? bytesOnly.withInodesOf(path) : bytesOnly;
+        return new DiskSpace(file.getTotalSpace(), file.getUsableSpace(), 0, 0);
     }
 
-    private DiskSpace withInodesOf(Path path) {
+    private static DiskSpace statvfs(Path path) {
         try (var arena = Arena.ofConfined()) {
             var fields = arena.allocate(ValueLayout.JAVA_LONG, Statvfs.FIELDS);
             if ((int) Statvfs.CALL.invokeExact(arena.allocateFrom(path.toString()), fields) != 0) {
-                return this;
+                return new DiskSpace(0, 0, 0, 0);
             }
             return new DiskSpace(
-                    totalBytes,
-                    freeBytes,
+                    bytesOf(fields, Statvfs.F_BLOCKS),
+                    bytesOf(fields, Statvfs.F_BAVAIL),
                     fields.getAtIndex(ValueLayout.JAVA_LONG, Statvfs.F_FILES),
                     fields.getAtIndex(ValueLayout.JAVA_LONG, Statvfs.F_FAVAIL));
         } catch (Throwable e) {
             throw new IllegalStateException("the native call statvfs() failed for " + path, e);
         }
+    }
+
+    /// Some network file systems report more bytes than a `long` holds.
+    private static long bytesOf(MemorySegment fields, int blocksField) {
+        long blocks = fields.getAtIndex(ValueLayout.JAVA_LONG, blocksField);
+        long blockBytes = Math.max(1, fields.getAtIndex(ValueLayout.JAVA_LONG, Statvfs.F_FRSIZE));
+        return blocks < 0 || blocks > Long.MAX_VALUE / blockBytes
+                ? Long.MAX_VALUE
+                : blocks * blockBytes;
     }
 
     /// Returns whether fewer than `bytes` are known to be free.
