@@ -12,7 +12,7 @@ public interface FlushTicket extends Runnable {
     /// Returns the exclusive end of the offsets that are durable if this flush succeeds.
     long endOffset();
 
-    /// Returns whether this is the first flush of a new log and can be batched with others by
+    /// Returns whether this flush writes so little that it can be batched with others by
     /// [LogDirectory#groupFlush], which is cheaper than running each one.
     boolean canGroupFlush();
 }

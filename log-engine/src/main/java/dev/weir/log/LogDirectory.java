@@ -49,6 +49,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -71,7 +72,7 @@ public final class LogDirectory implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogDirectory.class);
 
-    /// The number of open logs at which the first flushes of new logs start to be batched.
+    /// The number of open logs at which flushes start to be batched; see [#groupFlush].
     static final int GROUP_FLUSH_MIN_LOGS = 100;
 
     private final FailStopDisk failStop;
@@ -104,6 +105,9 @@ public final class LogDirectory implements AutoCloseable {
     /// The recovery points of the logs that were closed since the last checkpoint.
     @GuardedBy("lock")
     private final Map<TopicIdPartition, Long> closedEndOffsets = new TreeMap<>();
+
+    /// See [#announceDeletion].
+    private final Set<TopicIdPartition> announcedDeletions = ConcurrentHashMap.newKeySet();
 
     private LogDirectory(
             FailStopDisk failStop,
@@ -363,6 +367,12 @@ public final class LogDirectory implements AutoCloseable {
         return path.getFileName().toString();
     }
 
+    /// Declares that [#delete] will follow. The next deletion clears the recovery points of all
+    /// such partitions with one write. Does not block.
+    public void announceDeletion(TopicIdPartition partition) {
+        announcedDeletions.add(partition);
+    }
+
     /// Deletes a partition. Its directory is durably renamed before this method returns, and its
     /// files are deleted in the background. Does nothing if the partition does not exist.
     ///
@@ -431,7 +441,12 @@ public final class LogDirectory implements AutoCloseable {
             }
             // Clear the recovery point first. Otherwise recovery after a crash would report durable
             // records as missing.
-            recoveryPoints.update(Map.of(partition, 0L));
+            if (recoveryPoints.get(partition) > 0) {
+                var cleared = new HashMap<>(Map.of(partition, 0L));
+                announcedDeletions.forEach(each -> cleared.put(each, 0L));
+                recoveryPoints.update(cleared);
+            }
+            announcedDeletions.remove(partition);
         } finally {
             lock.unlock();
         }
@@ -579,7 +594,7 @@ public final class LogDirectory implements AutoCloseable {
 
     private void deleteLeftoverDirectories() {
         for (var entry : disk.list(path)) {
-            if (nameOf(entry).endsWith(SegmentFileNames.DELETED) && disk.isDirectory(entry)) {
+            if (entry.toString().endsWith(SegmentFileNames.DELETED) && disk.isDirectory(entry)) {
                 runInBackground(() -> deleteTree(entry));
             }
         }
@@ -740,7 +755,8 @@ public final class LogDirectory implements AutoCloseable {
         var offsets = new HashMap<>(closedEndOffsets);
         for (var log : logs) {
             // A log that was deleted meanwhile must not get its recovery point back.
-            if (log.equals(openLogs.get(log.partition()))) {
+            if (log.equals(openLogs.get(log.partition()))
+                    && !announcedDeletions.contains(log.partition())) {
                 offsets.put(log.partition(), log.recoveryPoint());
             }
         }
@@ -750,7 +766,7 @@ public final class LogDirectory implements AutoCloseable {
     /// A log's first flush does not wait for its epoch history. Below the recovery point, recovery
     /// needs that history to recognize a corrupt leader epoch, which no batch checksum covers.
     private void flushEpochs(Set<TopicIdPartition> partitions) {
-        if (partitions.size() >= GROUP_FLUSH_MIN_LOGS && volume.isPresent()) {
+        if (partitions.size() >= PooledDisk.MIN_SHARING_TASKS && volume.isPresent()) {
             volume.orElseThrow().flush();
         } else {
             partitions.forEach(partition -> files(partition).flushEpochs());
@@ -785,12 +801,13 @@ public final class LogDirectory implements AutoCloseable {
         lock.lock();
         try {
             closedEndOffsets.remove(log.partition());
+            announcedDeletions.remove(log.partition());
             if (openLogs.putIfAbsent(log.partition(), log) != null) {
                 throw new IllegalStateException(
                         "the log of " + log.partition() + " is already open");
             }
             if (openLogs.size() == GROUP_FLUSH_MIN_LOGS && volume.isEmpty()) {
-                volume = disk.volume(path);
+                volume = disk.openSharedVolume(path);
             }
         } finally {
             lock.unlock();
@@ -813,15 +830,15 @@ public final class LogDirectory implements AutoCloseable {
         return volume.isPresent();
     }
 
-    /// Flushes several logs with one call to the file system, instead of calling [FlushTicket#run]
-    /// on each ticket. [FlushTicket#canGroupFlush] must be true for all of them, and
-    /// [PartitionLog#complete] reports their results.
+    /// Flushes several logs with a few calls to the file system, instead of calling
+    /// [FlushTicket#run] on each ticket. [FlushTicket#canGroupFlush] must be true for all of them,
+    /// and [PartitionLog#complete] reports their results.
     ///
     /// Blocks until the whole file system is flushed, including data that other processes have
     /// written.
     public void groupFlush(List<FlushTicket> tickets) {
         LogFlush.runAsGroup(
-                tickets.stream().map(LogFlush.class::cast).toList(), volume.orElseThrow());
+                tickets.stream().map(LogFlush.class::cast).toList(), disk, volume.orElseThrow());
     }
 
     /// Makes flushes of several logs durable with one write to the journal, instead of calling

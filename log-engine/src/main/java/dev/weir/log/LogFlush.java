@@ -11,6 +11,7 @@ import dev.weir.log.segment.SegmentFlush;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
@@ -18,6 +19,9 @@ import java.util.Objects;
 /// implementation of [FlushTicket] holds the state captured when the flush began, and the error, if
 /// any, once it has run.
 final class LogFlush implements FlushTicket {
+
+    /// The size of the batches up to which a flush costs mainly its calls, and not its bytes.
+    private static final int MAX_GROUPED_BYTES = 128 << 10;
 
     private final Scope scope;
     private final PartitionFiles files;
@@ -71,10 +75,17 @@ final class LogFlush implements FlushTicket {
         return scope.endOffset();
     }
 
-    /// On its own, a first flush syncs several files and two directories for only a few bytes.
+    /// After a restart or a leader change, a flush syncs several files for only a few bytes.
     @Override
     public boolean canGroupFlush() {
-        return isCoveredByVolume && isFirst() && !compactionFile.hasUnstoredOffsets();
+        return isCoveredByVolume
+                && (isUnordered()
+                        || scope.parts().stream().mapToLong(SegmentFlush::unflushedBytes).sum()
+                                <= MAX_GROUPED_BYTES);
+    }
+
+    private boolean isUnordered() {
+        return isFirst() && !compactionFile.hasUnstoredOffsets();
     }
 
     Scope scope() {
@@ -104,8 +115,21 @@ final class LogFlush implements FlushTicket {
         return isJournaled;
     }
 
-    /// Runs the given first flushes with a single flush of the file system.
-    static void runAsGroup(List<LogFlush> flushes, Disk.Volume volume) {
+    /// Runs flushes with a number of flushes of the file system that does not depend on their
+    /// count.
+    static void runAsGroup(List<LogFlush> flushes, Disk disk, Disk.Volume volume) {
+        var unordered = new ArrayList<LogFlush>();
+        var others = new ArrayList<LogFlush>();
+        flushes.forEach(flush -> (flush.isUnordered() ? unordered : others).add(flush));
+        if (unordered.size() > 1) {
+            runUnordered(unordered, volume);
+        } else {
+            others.addAll(unordered);
+        }
+        disk.runSharingFlushes(others);
+    }
+
+    private static void runUnordered(List<LogFlush> flushes, Disk.Volume volume) {
         for (var flush : flushes) {
             try {
                 flush.writeEpochs();

@@ -223,6 +223,11 @@ public final class PartitionLog implements AutoCloseable {
         return writes.bytesPerSecond(nowMs);
     }
 
+    /// Returns whether this process has appended at or after a wall-clock time. Thread-safe.
+    public boolean hasAppendedSince(long timeMs) {
+        return writes.lastWriteMs().orElse(Long.MIN_VALUE) >= timeMs;
+    }
+
     /// Returns the wall-clock time of the last append. If there has been none since the log was
     /// opened, returns the largest record timestamp, or empty if no record has one. Thread-safe.
     public OptionalLong lastWriteMs() {

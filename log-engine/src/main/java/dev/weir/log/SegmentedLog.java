@@ -72,8 +72,8 @@ final class SegmentedLog {
     private final RecentProducerStates recentProducers = new RecentProducerStates();
     private final ProducerStateAccounting accounting;
 
-    /// Whether the directory's volume was open before anything was written for this log.
-    private final boolean isCoveredByVolume;
+    /// Whether the directory's volume was open before the active segment was created.
+    private boolean isCoveredByVolume;
 
     private volatile SegmentList segments;
     private volatile long endOffset;
@@ -506,6 +506,7 @@ final class SegmentedLog {
                     addPendingSnapshot();
                 }
             }
+            isCoveredByVolume = directory.supportsGroupFlush();
             publish(segments.with(segmentFactory.create(endOffset, config, nowMs)));
             return true;
         } catch (LogException e) {

@@ -27,9 +27,10 @@ class GroupFlushTest {
     private final LogFixture fixture = LogFixture.formatted(disk, DATA);
     private final LogDirectory directory =
             fixture.open(LogFixture.BUDGETS.withMaxOpenFiles(20), Runnable::run);
-    private final List<PartitionLog> first = open(directory, 0, LogDirectory.GROUP_FLUSH_MIN_LOGS);
     private final List<PartitionLog> logs =
-            open(directory, LogDirectory.GROUP_FLUSH_MIN_LOGS, NEW_LOGS);
+            open(directory, 0, LogDirectory.GROUP_FLUSH_MIN_LOGS + NEW_LOGS).stream()
+                    .skip(LogDirectory.GROUP_FLUSH_MIN_LOGS)
+                    .toList();
 
     private static List<PartitionLog> open(LogDirectory directory, int from, int count) {
         return IntStream.range(from, from + count)
@@ -96,18 +97,24 @@ class GroupFlushTest {
     /// A write error of these logs may have been reported to another caller before the volume was
     /// opened.
     @Test
-    void logsOpenedBeforeVolumeFlushIndividually() {
-        first.getFirst().append(LogFixture.batch("a", 1), 1, 0);
+    void logsWrittenBeforeVolumeFlushIndividually() {
+        var other = LogFixture.formatted(new SimulatedDisk(), DATA).open();
+        var early = open(other, 0, 2);
+        early.getFirst().append(LogFixture.batch("a", 1), 1, 0);
+        open(other, 2, LogDirectory.GROUP_FLUSH_MIN_LOGS);
+        early.getLast().append(LogFixture.batch("a", 1), 1, 0);
 
-        assertThat(first.getFirst().beginFlush().orElseThrow().canGroupFlush()).isFalse();
+        assertThat(early)
+                .extracting(log -> log.beginFlush().orElseThrow().canGroupFlush())
+                .containsExactly(false, true);
     }
 
     @Test
-    void onlyFirstFlushOfLogIsGrouped() {
+    void largeLaterFlushIsNotGrouped() {
         var tickets = begin();
         directory.groupFlush(tickets);
         complete(tickets);
-        logs.getFirst().append(LogFixture.batch("b", 1), 5, 0);
+        logs.getFirst().append(LogFixture.batch("b".repeat(200_000), 1), 5, 0);
 
         assertThat(logs.getFirst().beginFlush().orElseThrow().canGroupFlush()).isFalse();
     }

@@ -77,8 +77,14 @@ public final class CheckpointFile {
     /// Writes the initial content without flushing it. The file may be corrupt after a crash, so
     /// use this only for data that can be rebuilt.
     public void writeUnflushed(byte[] payload) {
-        writeAndRename(
-                disk, directory, name, ChecksummedFrame.encode(kind, version, payload), false);
+        var bytes = ChecksummedFrame.encode(kind, version, payload);
+        if (disk.exists(path())) {
+            writeAndRename(disk, directory, name, bytes, false);
+            return;
+        }
+        try (var out = disk.create(path())) {
+            out.write(0, ByteBuffer.wrap(bytes));
+        }
     }
 
     /// Reads the content. A file with a newer payload version is reported as corrupt, with that

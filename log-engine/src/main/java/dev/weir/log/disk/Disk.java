@@ -82,6 +82,13 @@ public interface Disk {
     /// cover the contents of the files, or the directory's own entry in its parent.
     void syncDirectory(Path directory);
 
+    /// Runs independent tasks that write and flush files, and blocks until they have ended. Their
+    /// flushes may be served together by flushes of the file system, on other threads. A task must
+    /// not rely on a flush to report the failure of a write that an earlier process made.
+    default void runSharingFlushes(List<? extends Runnable> tasks) {
+        tasks.forEach(Runnable::run);
+    }
+
     /// Returns the number of bytes that can still be allocated in this directory's file system.
     long usableBytes(Path directory);
 

@@ -5,6 +5,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.log.LogException;
 
+import org.jspecify.annotations.Nullable;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -81,6 +83,8 @@ final class FileDescriptorPool {
     /// The number of the latest completed volume flush, which also covers all lower numbers.
     private final AtomicInteger flushedEpoch = new AtomicInteger(-1);
 
+    private volatile Disk.@Nullable Volume sharedVolume;
+
     FileDescriptorPool(int maxOpenFiles) {
         if (maxOpenFiles < 1) {
             throw new IllegalArgumentException(
@@ -109,6 +113,15 @@ final class FileDescriptorPool {
         synchronized (lock) {
             return descriptors;
         }
+    }
+
+    /// See [PooledDisk#openSharedVolume].
+    Disk.@Nullable Volume sharedVolume() {
+        return sharedVolume;
+    }
+
+    void setSharedVolume(Disk.Volume volume) {
+        sharedVolume = volume;
     }
 
     /// Returns the epoch of a write that has just completed, for [#isFlushed].

@@ -20,6 +20,10 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 /// All renames and deletions must go through this instance. Thread-safe.
 public final class PooledDisk extends ForwardingDisk {
 
+    /// Fewer tasks flush their own files, because a flush of the file system also waits for the
+    /// writes of all others.
+    public static final int MIN_SHARING_TASKS = 8;
+
     private final FileDescriptorPool pool;
 
     /// Prevents a rename or deletion while a file is being reopened by name.
@@ -105,6 +109,10 @@ public final class PooledDisk extends ForwardingDisk {
 
     @Override
     public void syncDirectory(Path directory) {
+        if (FlushGroup.isRunningOn(pool.sharedVolume())) {
+            FlushGroup.awaitFlush();
+            return;
+        }
         pool.withDescriptor(
                 () -> {
                     disk.syncDirectory(directory);
@@ -115,6 +123,24 @@ public final class PooledDisk extends ForwardingDisk {
     @Override
     public Optional<Volume> volume(Path directory) {
         return disk.volume(directory).map(PooledVolume::new);
+    }
+
+    /// Like [#volume], and makes [#runSharingFlushes] use the result for the files that are opened
+    /// from now on. A volume does not report earlier write errors. Call it once.
+    public Optional<Volume> openSharedVolume(Path directory) {
+        var opened = volume(directory);
+        opened.ifPresent(pool::setSharedVolume);
+        return opened;
+    }
+
+    @Override
+    public void runSharingFlushes(List<? extends Runnable> tasks) {
+        var volume = pool.sharedVolume();
+        if (volume == null || tasks.size() < MIN_SHARING_TASKS) {
+            tasks.forEach(Runnable::run);
+        } else {
+            FlushGroup.run(volume, tasks);
+        }
     }
 
     /// Records each volume flush, so that the files it covers can be evicted without another flush.

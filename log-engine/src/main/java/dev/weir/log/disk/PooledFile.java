@@ -43,7 +43,10 @@ final class PooledFile implements DiskFile {
     private @Nullable DiskFile handle;
 
     /// The pool's write epoch of the last write since a flush of this file began, or [#CLEAN].
-    private volatile int dirtyEpoch = CLEAN;
+    private final AtomicInteger dirtyEpoch = new AtomicInteger(CLEAN);
+
+    /// The volume that reports the errors of all writes through this object, if there is one.
+    private final Disk.@Nullable Volume volume;
 
     private volatile long evictedSizeBytes;
 
@@ -63,6 +66,7 @@ final class PooledFile implements DiskFile {
         this.handle = opened;
         this.reopen = reopen;
         this.lastUse = pool.clock();
+        this.volume = pool.sharedVolume();
         pool.add(this, path);
     }
 
@@ -99,7 +103,7 @@ final class PooledFile implements DiskFile {
 
     /// Returns whether the file has writes that no flush covers.
     private boolean isDirty() {
-        return !pool.isFlushed(dirtyEpoch);
+        return !pool.isFlushed(dirtyEpoch.get());
     }
 
     void release() {
@@ -150,7 +154,7 @@ final class PooledFile implements DiskFile {
         } catch (LogException.DiskFailedException _) {
             // The underlying disk has stopped, so these writes will never count as durable, and
             // reads do not depend on this descriptor.
-            dirtyEpoch = CLEAN;
+            dirtyEpoch.set(CLEAN);
         } finally {
             release();
         }
@@ -159,14 +163,14 @@ final class PooledFile implements DiskFile {
 
     private void flush(DiskFile current) {
         // Reset before the flush, because it may not cover writes that complete from now on.
-        dirtyEpoch = CLEAN;
+        dirtyEpoch.set(CLEAN);
         var isFlushed = false;
         try {
             current.flush();
             isFlushed = true;
         } finally {
             if (!isFlushed) {
-                dirtyEpoch = pool.writeEpoch();
+                dirtyEpoch.accumulateAndGet(pool.writeEpoch(), Math::max);
             }
         }
     }
@@ -175,8 +179,8 @@ final class PooledFile implements DiskFile {
         // Read the epoch after the write has returned, so that only a volume flush that begins
         // later counts as covering it.
         var epoch = pool.writeEpoch();
-        if (dirtyEpoch != epoch) {
-            dirtyEpoch = epoch;
+        if (dirtyEpoch.get() != epoch) {
+            dirtyEpoch.accumulateAndGet(epoch, Math::max);
         }
         release();
     }
@@ -241,6 +245,14 @@ final class PooledFile implements DiskFile {
 
     @Override
     public void flush() {
+        if (FlushGroup.isRunningOn(volume)) {
+            int epoch = dirtyEpoch.get();
+            // A file is also marked as clean while another thread is still flushing it.
+            if (epoch == CLEAN || !pool.isFlushed(epoch)) {
+                FlushGroup.awaitFlush();
+            }
+            return;
+        }
         var current = acquire();
         try {
             flush(current);

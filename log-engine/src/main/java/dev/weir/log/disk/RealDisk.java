@@ -97,7 +97,8 @@ public final class RealDisk implements Disk {
         } catch (IOException e) {
             throw IoExceptionMapper.of(directory, "list", e);
         }
-        entries.sort(Comparator.comparing(entry -> entry.getFileName().toString()));
+        // The entries differ only in their last name, and a path caches its string.
+        entries.sort(Comparator.comparing(Path::toString));
         return List.copyOf(entries);
     }
 

@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Gatherers;
 
 /// The write-ahead journal of one data directory. [#write] makes recent appends to any number of
 /// segments durable by copying them into one file. [#checkpoint] later flushes those segments, and
@@ -42,6 +43,9 @@ public final class Journal {
 
     /// The number of entries that are refused before the next attempt to get disk space.
     private static final int ENTRIES_PER_RETRY = 100;
+
+    /// Bounds the threads of a group flush. Later groups find most of their files flushed.
+    private static final int MAX_GROUP_SIZE = 1_000;
 
     private final Disk disk;
     private final Path directory;
@@ -264,6 +268,9 @@ public final class Journal {
             policy.beginRound(contents);
             while (policy.takeFlush(contents) || (isFull && isOldestFrameAtCheckpoint())) {
                 flushOldestSegment();
+                if (policy.takeGroupFlush(contents)) {
+                    flushSegmentsAsGroup();
+                }
             }
             if (++roundsSinceFileWrite >= ROUNDS_PER_FILE_WRITE
                     || isFull
@@ -289,6 +296,19 @@ public final class Journal {
     private void flushOldestSegment() {
         contents.beginFlush().flushJournaled();
         contents.onFlushed();
+    }
+
+    @GuardedBy("checkpointLock")
+    private void flushSegmentsAsGroup() {
+        contents.latestEntries().stream()
+                .<Runnable>map(
+                        entry ->
+                                () -> {
+                                    entry.flushJournaled();
+                                    contents.onFlushedUpTo(entry);
+                                })
+                .gather(Gatherers.windowFixed(MAX_GROUP_SIZE))
+                .forEach(disk::runSharingFlushes);
     }
 
     @GuardedBy("checkpointLock")

@@ -85,6 +85,19 @@ final class JournalContents {
         return running.latest();
     }
 
+    /// Returns the last entry of each segment that waits for a flush.
+    synchronized List<SegmentFlush> latestEntries() {
+        return pending.values().stream().map(PendingFlush::latest).toList();
+    }
+
+    /// Records a flush of an entry's segment. If the segment has a later entry, all its frames stay
+    /// needed.
+    synchronized void onFlushedUpTo(SegmentFlush entry) {
+        pending.computeIfPresent(
+                entry.segment(),
+                (_, flush) -> flush.latest().end().equals(entry.end()) ? null : flush);
+    }
+
     synchronized void onFlushed() {
         running = null;
     }

@@ -13,6 +13,9 @@ final class SegmentFlushPolicy {
     /// A segment waits for this many rounds, so that a busy one is not flushed in each.
     static final int MIN_AGE_ROUNDS = 10;
 
+    /// The number of segments from which a flush of the file system is cheaper than one of each.
+    private static final int MIN_GROUP_SIZE = 100;
+
     private final long capacityBytes;
     private final int maxSegments;
 
@@ -54,7 +57,21 @@ final class SegmentFlushPolicy {
             requiredFlushes--;
             return true;
         }
-        return contents.neededBytes() > capacityBytes / 4 * 3
-                || contents.segmentCount() > maxSegments - maxSegments / 4;
+        return contents.neededBytes() > capacityBytes / 4 * 3 || hasTooManySegments(contents);
+    }
+
+    /// Returns whether to flush all segments as a group, which ends the round. If more logs are
+    /// written in turn than the journal can hold, each append would otherwise cause a flush of its
+    /// own.
+    boolean takeGroupFlush(JournalContents contents) {
+        if (!hasTooManySegments(contents) || contents.segmentCount() < MIN_GROUP_SIZE) {
+            return false;
+        }
+        allowedFlushes = 0;
+        return true;
+    }
+
+    private boolean hasTooManySegments(JournalContents contents) {
+        return contents.segmentCount() > maxSegments - maxSegments / 4;
     }
 }

@@ -65,14 +65,20 @@ public final class QuarantinedLogs {
     public synchronized List<QuarantineEntry> list() {
         var entries = new ArrayList<QuarantineEntry>();
         for (var child : disk.list(path)) {
-            if (nameOf(child).startsWith(DISCARDED_PREFIX) && disk.isDirectory(child)) {
+            var name = nameOf(child);
+            if (name.startsWith(DISCARDED_PREFIX) && disk.isDirectory(child)) {
                 disk.list(child).forEach(each -> parseDiscarded(each).ifPresent(entries::add));
-            } else {
+            } else if (name.indexOf('.') >= 0) {
                 parse(child).ifPresent(entries::add);
             }
         }
         known = entries;
         return List.copyOf(entries);
+    }
+
+    /// Like [#list], but reuses the last listing, so it may miss the changes of other processes.
+    public synchronized List<QuarantineEntry> knownEntries() {
+        return known == null ? list() : List.copyOf(known);
     }
 
     /// Returns the entries of a partition.

@@ -416,7 +416,7 @@ public final class LogRecovery {
         if (isLast && !isAbove && isDurableActive(segment)) {
             return List.of(openDurableActive(path, segment));
         }
-        isUnmodified = false;
+        isUnmodified &= isDurable && segment.action() == Action.KEEP && !isUnverified();
         var file = disk.open(path);
         try {
             // The batches come first: a sidecar with an end declares them durable, so a power loss
@@ -454,8 +454,16 @@ public final class LogRecovery {
                 && segment.rule() == Rule.INTACT_ACTIVE
                 && scan.usableSidecar()
                         .filter(SidecarContent::isIntact)
-                        .filter(content -> content.entries().equals(scan.index().view().stored()))
+                        .filter(
+                                content ->
+                                        isPrefix(content.entries(), scan.index().view().stored()))
                         .isPresent();
+    }
+
+    /// A flush writes the entries of an active segment only in groups.
+    private static boolean isPrefix(List<?> written, List<?> entries) {
+        return written.size() <= entries.size()
+                && written.equals(entries.subList(0, written.size()));
     }
 
     /// Opens the segment without writing anything. The log's next flush records its end in the

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.log.journal.JournalConfig;
+import dev.weir.log.sim.CrashPolicy;
+import dev.weir.log.sim.DiskFault;
+import dev.weir.log.sim.DiskOperation.Kind;
+import dev.weir.log.sim.SimulatedDisk;
+
+import org.junit.jupiter.api.Test;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/// Tests that the number of flushes does not grow with the number of logs that change their leader
+/// epoch, restart, leave the journal or are deleted.
+class ManyLogsFlushCountTest {
+
+    private static final int LOGS = 20;
+    private static final int MANY = LogDirectory.GROUP_FLUSH_MIN_LOGS;
+
+    private SimulatedDisk disk = new SimulatedDisk();
+    private LogFixture fixture = LogFixture.formatted(disk, Path.of("/data"));
+    private LogDirectory directory =
+            fixture.open(
+                    LogFixture.BUDGETS.withMaxOpenFiles(260).withJournal(JournalConfig.DEFAULT),
+                    Runnable::run);
+    private List<PartitionLog> logs = open(directory, MANY + 1);
+
+    private static List<PartitionLog> open(LogDirectory directory, int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> new TopicIdPartition(new UUID(1, 2), i))
+                .map(id -> PartitionLog.open(directory, id, LogFixture.SMALL, 0))
+                .toList();
+    }
+
+    private List<FlushResult> append(int count, int epoch, Consumer<List<FlushTicket>> flush) {
+        var tickets = new ArrayList<FlushTicket>();
+        for (var log : logs.subList(0, count)) {
+            log.append(LogFixture.batch("a".repeat(200), 1), epoch, 0);
+            tickets.add(log.beginFlush().orElseThrow());
+        }
+        flush.accept(tickets);
+        return IntStream.range(0, count)
+                .mapToObj(i -> logs.get(i).complete(tickets.get(i)))
+                .toList();
+    }
+
+    private void appendAsGroup(int epoch) {
+        assertThat(append(LOGS, epoch, directory::groupFlush))
+                .allMatch(FlushResult.Durable.class::isInstance);
+    }
+
+    private long flushesOf(Runnable action) {
+        var kinds = new ArrayList<Kind>();
+        disk.observe(operation -> kinds.add(operation.kind()));
+        action.run();
+        return kinds.stream()
+                .filter(EnumSet.of(Kind.FLUSH, Kind.SYNC_DIRECTORY, Kind.SYNC_ALL)::contains)
+                .count();
+    }
+
+    /// Returns the number of flushes for opening the logs.
+    private long restartAfterPowerLoss() {
+        directory.checkpoint();
+        disk = disk.crashed(CrashPolicy.none());
+        fixture = fixture.on(disk);
+        directory =
+                fixture.open(
+                        LogFixture.BUDGETS
+                                .withMaxOpenFiles(1_000)
+                                .withJournal(JournalConfig.DEFAULT),
+                        Runnable::run);
+        // The logs without files come first, so that the volume is open for the others.
+        for (int i = 0; i < MANY; i++) {
+            PartitionLog.open(
+                    directory, new TopicIdPartition(new UUID(9, 9), i), LogFixture.SMALL, 0);
+        }
+        return flushesOf(() -> logs = open(directory, MANY + 1));
+    }
+
+    @Test
+    void firstAppendsOfNewEpochShareThreeFlushes() {
+        appendAsGroup(1);
+
+        assertThat(flushesOf(() -> appendAsGroup(3))).isEqualTo(3);
+
+        var after = fixture.on(disk.crashed(CrashPolicy.none())).open();
+        for (var log : logs.subList(0, LOGS)) {
+            assertThat(after.files(log.partition()).readEpochs()).contains(log.epochs());
+        }
+        assertThat(open(after, LOGS)).allMatch(log -> log.logEndOffset() == 2);
+    }
+
+    @Test
+    void restartFlushesNothingAndFirstAppendsShareFlushes() {
+        appendAsGroup(1);
+        appendAsGroup(1);
+        assertThat(restartAfterPowerLoss()).isZero();
+
+        assertThat(flushesOf(() -> appendAsGroup(2))).isBetween(3L, 6L);
+
+        assertThat(restartAfterPowerLoss()).isZero();
+        assertThat(logs.subList(0, LOGS))
+                .allMatch(log -> log.logEndOffset() == 3 && log.latestEpoch() == 2);
+    }
+
+    @Test
+    void failedSharedFlushAcknowledgesNothing() {
+        appendAsGroup(1);
+        disk.inject(
+                operation ->
+                        operation.kind() == Kind.SYNC_ALL
+                                ? new DiskFault.IoError()
+                                : new DiskFault.None());
+
+        assertThat(append(LOGS, 1, directory::groupFlush))
+                .allMatch(FlushResult.Failed.class::isInstance);
+        assertThat(logs).allMatch(log -> log.durableEndOffset() <= 1);
+    }
+
+    @Test
+    void journalWithTooManySegmentsFlushesThemTogether() {
+        append(logs.size(), 1, directory::groupFlush);
+        append(logs.size(), 1, tickets -> assertThat(directory.journalFlush(tickets)).isEmpty());
+
+        assertThat(flushesOf(directory.journal()::checkpoint)).isLessThan(5);
+
+        assertThat(directory.journal().statistics().usedBytes()).isZero();
+        while (directory.journal().needsCheckpoint()) {
+            directory.journal().checkpoint();
+        }
+        restartAfterPowerLoss();
+        assertThat(logs).allMatch(log -> log.logEndOffset() == 2);
+    }
+
+    @Test
+    void announcedDeletionsShareOneCheckpointWrite() {
+        appendAsGroup(1);
+        directory.checkpoint();
+        var deleted = logs.subList(1, LOGS).stream().map(PartitionLog::partition).toList();
+        deleted.forEach(directory::announceDeletion);
+
+        assertThat(flushesOf(() -> deleted.forEach(directory::delete)))
+                .as("one for each renamed directory, and two for the checkpoint")
+                .isEqualTo(deleted.size() + 2);
+
+        restartAfterPowerLoss();
+        assertThat(directory.partitions()).containsExactly(logs.getFirst().partition());
+        assertThat(directory.recoveryPoint(logs.getFirst().partition())).isEqualTo(1);
+    }
+}
