@@ -77,6 +77,9 @@ final class PartitionLeaderElector {
 
     private static PartitionState elect(
             TopicIdPartition id, PartitionState partition, DecisionContext context) {
+        if (partition.replicas().size() == 1 && partition.isr().size() == 1) {
+            return electSoleReplica(id, partition, context);
+        }
         var liveIsr = live(id, partition, partition.isr(), context);
         if (!liveIsr.isEmpty()) {
             var min = context.minInsyncReplicas(id.topicId(), partition);
@@ -103,6 +106,21 @@ final class PartitionLeaderElector {
         }
         return partition.leader().isPresent()
                 ? PartitionTransitions.withLeader(partition, OptionalInt.empty())
+                : partition;
+    }
+
+    /// Gives the result of the general rules at a fraction of their cost. A single node applies
+    /// them twice to each of its partitions before it can serve.
+    private static PartitionState electSoleReplica(
+            TopicIdPartition id, PartitionState partition, DecisionContext context) {
+        int node = partition.isr().getFirst();
+        if (partition.leader().isPresent()) {
+            return context.isUnavailable(id, partition, node)
+                    ? PartitionTransitions.withLeader(partition, OptionalInt.empty())
+                    : partition;
+        }
+        return context.isLive(id, partition, node)
+                ? PartitionTransitions.withLeader(partition, OptionalInt.of(node))
                 : partition;
     }
 
