@@ -153,7 +153,7 @@ public final class Mailbox<E> {
 
     /// Transfers ownership to a worker, which runs the next turn. Only the owner may call this.
     void handToWorker() {
-        workers.execute(() -> Trampoline.runNow(this));
+        TurnBatch.schedule(this, workers);
     }
 
     /// Runs one turn. Only the owner may call this.

@@ -4,11 +4,13 @@ package dev.weir.replica;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.log.FlushTicket;
+import dev.weir.mailbox.OutputCork;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /// Limits the number of concurrent log flushes in one data directory. A log needs a slot to flush,
@@ -31,8 +33,15 @@ public final class FlushScheduler {
         void onFlushSlot();
     }
 
-    /// The number of waiting logs at which flushing new logs as a group pays off.
-    static final int GROUP_FLUSH_THRESHOLD = 16;
+    /// The number of waiting logs at which flushing logs as a group pays off.
+    static final int GROUP_FLUSH_THRESHOLD = 4;
+
+    /// The same for a flush that the journal has refused, which syncs only one file on its own.
+    static final int REFUSED_GROUP_FLUSH_THRESHOLD = 64;
+
+    /// How long a group waits for further logs during a burst. The logs of one request or failover
+    /// arrive one by one, as fast as their files are created.
+    private static final long GROUP_LINGER_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /// The maximum number of logs in a group flush. Their acknowledgements all wait for the whole
     /// group.
@@ -131,14 +140,18 @@ public final class FlushScheduler {
     }
 
     /// Like [#run], for a flush that can go to the journal. The caller holds no slot. If the
-    /// journal is full, the flush waits for one, which slows its producers down.
+    /// journal is full, the flush waits for one or for a group, which slows its producers down.
     public void runInJournal(FlushTicket flush, Runnable onComplete) {
         Client direct = () -> run(flush, onComplete);
         journal.add(
                 flush,
                 onComplete,
                 () -> {
-                    if (request(direct)) {
+                    boolean isGrouped =
+                            flush.canGroupFlush()
+                                    && waitingCount() >= REFUSED_GROUP_FLUSH_THRESHOLD
+                                    && tryJoinGroup(flush, onComplete);
+                    if (!isGrouped && request(direct)) {
                         direct.onFlushSlot();
                     }
                 });
@@ -148,41 +161,59 @@ public final class FlushScheduler {
     /// group flush is running, the flush joins the next group and its slot is released immediately.
     /// One group flush then makes all those logs durable.
     public void runInGroup(FlushTicket flush, Runnable onComplete) {
-        var joinsGroup = false;
-        var startsGroup = false;
-        synchronized (lock) {
-            if (isGroupFlushRunning || waiting.size() >= GROUP_FLUSH_THRESHOLD) {
-                joinsGroup = true;
-                startsGroup = !isGroupFlushRunning;
-                isGroupFlushRunning = true;
-                groupQueue.add(new GroupedFlush(flush, onComplete));
-            }
-        }
-        if (startsGroup) {
-            executor.execute(this::runGroupFlush);
-        }
-        if (joinsGroup) {
+        if (tryJoinGroup(flush, onComplete)) {
             release();
         } else {
             run(flush, onComplete);
         }
     }
 
-    private void runGroupFlush() {
+    private boolean tryJoinGroup(FlushTicket flush, Runnable onComplete) {
+        boolean startsGroup;
+        synchronized (lock) {
+            if (!isGroupFlushRunning && waiting.size() < GROUP_FLUSH_THRESHOLD) {
+                return false;
+            }
+            startsGroup = !isGroupFlushRunning;
+            isGroupFlushRunning = true;
+            groupQueue.add(new GroupedFlush(flush, onComplete));
+        }
+        if (startsGroup) {
+            executor.execute(() -> runGroupFlush(true));
+        }
+        return true;
+    }
+
+    private int waitingCount() {
+        synchronized (lock) {
+            return waiting.size();
+        }
+    }
+
+    private void runGroupFlush(boolean lingers) {
+        if (lingers) {
+            journal.timer().sleep(GROUP_LINGER_NS);
+        }
         var next = takeGroup();
+        if (next.isEmpty()) {
+            return;
+        }
         try {
             timer.accept(
                     () -> groupFlusher.accept(next.stream().map(GroupedFlush::flush).toList()));
         } finally {
-            if (hasMoreGrouped()) {
-                executor.execute(this::runGroupFlush);
+            boolean isBurst = next.size() >= GROUP_FLUSH_THRESHOLD;
+            if (isBurst || hasMoreGrouped()) {
+                executor.execute(() -> runGroupFlush(isBurst));
             }
-            next.forEach(one -> one.onComplete().run());
+            OutputCork.forEach(next, one -> one.onComplete().run());
         }
     }
 
+    /// Takes the next group. An empty one ends the series of group flushes.
     private List<GroupedFlush> takeGroup() {
         synchronized (lock) {
+            isGroupFlushRunning = !groupQueue.isEmpty();
             var taken = new ArrayList<GroupedFlush>();
             while (taken.size() < MAX_GROUP_SIZE && !groupQueue.isEmpty()) {
                 taken.add(groupQueue.remove());

@@ -96,6 +96,10 @@ public final class JournalQueue {
         OutputCork.runOrDefer(startTask);
     }
 
+    Timer timer() {
+        return timer;
+    }
+
     private void startIfIdle() {
         synchronized (this) {
             if (isWriting || queue.isEmpty()) {

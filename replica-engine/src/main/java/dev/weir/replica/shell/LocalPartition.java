@@ -67,6 +67,9 @@ public final class LocalPartition implements Partition {
 
     private static final Logger LOG = LoggerFactory.getLogger(LocalPartition.class);
 
+    /// How long after its last append a partition still recovers before the idle ones.
+    private static final long IN_USE_MS = 3_000;
+
     private final PartitionLog log;
     private final PartitionContext services;
     private final PartitionEventProcessor processor;
@@ -604,6 +607,34 @@ public final class LocalPartition implements Partition {
     /// Reports that the stream of a lane to or from a node has failed.
     public void onLinkBroken(int node, ReplicationLane lane) {
         mailbox.post(new PartitionMailboxMessage.Step(new ReplicaEvent.LinkBroken(node, lane)));
+    }
+
+    /// Like [#onLinkBroken], but a partition that is not [in use][#isInUse] handles the failure
+    /// only with its next event, which is usually the change of its leader or ISR.
+    ///
+    /// @return whether it was deferred; the caller must then call [#processDeferred] after a delay
+    public boolean deferLinkBroken(int node, ReplicationLane lane) {
+        if (!isInUse() && processor.tryDefer(new ReplicaEvent.LinkBroken(node, lane))) {
+            return true;
+        }
+        onLinkBroken(node, lane);
+        return false;
+    }
+
+    /// Queues the failure of [#deferLinkBroken], unless it has been handled.
+    public void processDeferred() {
+        if (processor.hasDeferredEvent()) {
+            mailbox.post(new PartitionMailboxMessage.ProcessDeferred());
+        }
+    }
+
+    /// Returns whether the partition has queued events, uncommitted records or a recent append, so
+    /// that a client is likely to wait for its recovery. Thread-safe.
+    public boolean isInUse() {
+        var view = processor.view();
+        return mailbox.size() > 0
+                || view.highWatermark() < view.logEndOffset()
+                || log.hasAppendedSince(services.clocks().wallMs().getAsLong() - IN_USE_MS);
     }
 
     /// Reports a [ReplicaEvent.SlowTransfer].

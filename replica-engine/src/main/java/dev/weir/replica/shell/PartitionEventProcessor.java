@@ -34,6 +34,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 
 /// Processes the events in one partition's mailbox: passes each to the [ReplicaStateMachine] and
@@ -84,6 +85,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
 
     private @Nullable Mailbox<PartitionMailboxMessage> ownMailbox;
 
+    private final AtomicReference<@Nullable ReplicaEvent> deferredEvent = new AtomicReference<>();
     private volatile ReplicaStateSnapshot view;
     private volatile boolean wantsTicks;
     private volatile Runnable turnListener = () -> {};
@@ -168,8 +170,31 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         return idle;
     }
 
+    /// Keeps an event without scheduling a turn, and processes it before the next event of the
+    /// mailbox. Thread-safe.
+    ///
+    /// @return `false` if a different event is being kept
+    boolean tryDefer(ReplicaEvent event) {
+        var kept = deferredEvent.compareAndExchange(null, event);
+        return kept == null || kept.equals(event);
+    }
+
+    /// Thread-safe.
+    boolean hasDeferredEvent() {
+        return deferredEvent.get() != null;
+    }
+
+    private void processDeferredEvent() {
+        var event = hasDeferredEvent() ? deferredEvent.getAndSet(null) : null;
+        if (event != null) {
+            writeAppends();
+            step(event);
+        }
+    }
+
     @Override
     public void onEvent(PartitionMailboxMessage task) {
+        processDeferredEvent();
         if (task instanceof PartitionMailboxMessage.Step(ReplicaEvent.Produce produce)) {
             currentProduce = (QueuedProduce) produce.ticket();
             step(produce);
@@ -201,6 +226,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                 step(image);
             }
             case PartitionMailboxMessage.Clean _ -> clean();
+            case PartitionMailboxMessage.ProcessDeferred _ -> processDeferredEvent();
             case PartitionMailboxMessage.RequestAcks _ -> pushStreams.forcePushAll();
             case PartitionMailboxMessage.FreeSpace _ -> freeSpace();
             case PartitionMailboxMessage.LogStartCheckpointed(var written) -> {

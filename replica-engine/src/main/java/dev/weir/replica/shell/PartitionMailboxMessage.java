@@ -94,4 +94,7 @@ sealed interface PartitionMailboxMessage {
 
     /// A push stream cannot continue.
     record PushEnded(FollowerPushStream stream) implements PartitionMailboxMessage {}
+
+    /// Has the partition process the event of [PartitionEventProcessor#tryDefer].
+    record ProcessDeferred() implements PartitionMailboxMessage {}
 }

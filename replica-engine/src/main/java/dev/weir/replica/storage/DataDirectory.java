@@ -31,6 +31,7 @@ import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
 import dev.weir.replica.FlushScheduler;
 import dev.weir.replica.JournalQueue;
+import dev.weir.replica.Partition;
 import dev.weir.replica.clock.ClockMonitor;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
@@ -146,6 +147,9 @@ public final class DataDirectory implements AutoCloseable {
     private boolean isCheckpointed;
 
     private final AtomicBoolean confirmed = new AtomicBoolean();
+
+    /// Accessed only by the tasks of [#runInBackground].
+    private Optional<List<OrphanedPartition>> reportedOrphans = Optional.empty();
 
     /// The timelines and the offset of an image.
     private record AppliedImage(TimelineHistory timelines, long offset) {}
@@ -503,7 +507,8 @@ public final class DataDirectory implements AutoCloseable {
     /// in the background if it has changed, and then deletes the strays that were reassigned.
     ///
     /// @param isReassigned see [StrayPartitionTracker#deleteReassigned]
-    /// @param onRecorded runs after that, when [StrayPartitionTracker#orphans] is up to date
+    /// @param onRecorded runs after that if [StrayPartitionTracker#orphans] has changed, and the
+    ///   first time
     void onImageApplied(
             TimelineHistory timelines,
             long offset,
@@ -523,13 +528,21 @@ public final class DataDirectory implements AutoCloseable {
                                             + " the next metadata change",
                                     e);
                         } finally {
-                            onRecorded.run();
+                            if (haveOrphansChanged()) {
+                                onRecorded.run();
+                            }
                         }
                     });
         }
         if (!failed.get() && strays.hasDeletable()) {
             runInBackground(() -> strays.deleteReassigned(isReassigned));
         }
+    }
+
+    private boolean haveOrphansChanged() {
+        var previous = reportedOrphans;
+        reportedOrphans = Optional.of(strays.orphans());
+        return !reportedOrphans.equals(previous);
     }
 
     LogDirectory logs() {
@@ -781,12 +794,17 @@ public final class DataDirectory implements AutoCloseable {
         scrubber.close();
         threads.stopTimers();
         partitions.repairs().close();
+        // After a crash, a log that has not been opened since may have records only in the page
+        // cache.
         var clean =
+                startupState.lastShutdown() != LastShutdown.PROCESS_CRASH
+                        || partitions.all().stream().noneMatch(Partition::isUnopened);
+        clean &=
                 PartitionShutdown.await(
                         "partitions to finish opening", partitions.closeLazyPartitions());
         var open = partitions.openPartitions();
         var _ = tryCheckpointReconciledEpochs(open);
-        clean &= PartitionShutdown.close(open, threads.recovery());
+        clean &= PartitionShutdown.close(open, directory.disk(), threads.recovery());
         clean &= !partitions.hasOffline();
         clean &= open.stream().allMatch(partition -> partition.log().failure().isEmpty());
         try {

@@ -8,6 +8,7 @@ import dev.weir.log.DiskAdmission;
 import dev.weir.log.LogDirectory;
 import dev.weir.log.LogException;
 import dev.weir.log.recovery.TornTailException;
+import dev.weir.mailbox.TurnBatch;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PartitionStatus.Fault;
 import dev.weir.replica.ReplicaSalvage;
@@ -62,9 +63,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     /// little time and reveals corruption immediately.
     static final int EAGER_OPEN_LIMIT = 200;
 
-    /// The maximum number of unopened partitions that each retention check opens.
-    private static final int MAX_LAZY_OPENS_PER_CHECK = 500;
-
     private final LogDirectory directory;
     private final PartitionContext context;
     private final Executor recovery;
@@ -106,6 +104,10 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     /// Its calls for one partition do not overlap: they happen while metadata is applied or a
     /// partition is reopened. A lazy open is the exception, but its partition is never tracked.
     private final InitialCopyTracker initialCopies;
+
+    /// The updates of the current image that are queued after those of the partitions in use.
+    @GuardedBy("applyLock")
+    private final List<Runnable> idleUpdates = new ArrayList<>();
 
     private final QuarantineManager quarantine;
     private final LogRepairManager repairs;
@@ -266,9 +268,10 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private void apply(List<ReplicaAssignmentChange> changes) {
         // Post-failure recovery runs only for the first image, which lists all partitions. A later
         // failure is recovered after the next restart.
-        var unverified = !hasAppliedImage && directory.isUnverified();
-        if (!hasAppliedImage) {
-            filesAtStart = strays.onDisk();
+        boolean isFirstImage = !hasAppliedImage;
+        var unverified = isFirstImage && directory.isUnverified();
+        if (isFirstImage) {
+            filesAtStart = strays.onDiskAtStart();
             awaitsVerification = unverified;
             for (var change : changes) {
                 if (change instanceof ReplicaAssignmentChange.Assigned found
@@ -278,6 +281,13 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             }
         }
         hasAppliedImage = true;
+        removals.values().removeIf(CompletableFuture::isDone);
+        for (var change : changes) {
+            if (change instanceof ReplicaAssignmentChange.Removed(var id, var successor)
+                    && successor.isEmpty()) {
+                directory.announceDeletion(id);
+            }
+        }
         var opened = new ArrayList<CompletableFuture<Activation>>();
         for (var change : changes) {
             var opening = apply(change, unverified);
@@ -286,7 +296,12 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
                 opened.add(unverified ? activation : activation.thenApply(Activation::runNow));
             }
         }
+        TurnBatch.forEach(idleUpdates, Runnable::run);
+        idleUpdates.clear();
         opened.forEach(CompletableFuture::join);
+        if (isFirstImage) {
+            BackgroundLogOpener.start(lazy(), context.threads().delayed());
+        }
         // Clear the marker before acknowledging any write, because a second post-failure recovery
         // could drop it.
         maybeMarkVerified();
@@ -348,8 +363,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
     }
 
-    /// Applies a change. An update of an open partition is queued immediately, so that a leadership
-    /// change does not wait for another log's recovery.
+    /// Applies a change. An update of an open partition is queued without waiting for another log's
+    /// recovery, and immediately if the partition is in use.
     ///
     /// @return the remaining work, which may block on the disk and must finish before the image
     ///   counts as applied
@@ -433,7 +448,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         tornTails.remove(id);
         awaitingResignation.remove(id);
         quarantine.allowOpen(id);
-        removals.values().removeIf(CompletableFuture::isDone);
+
         removals.merge(id, remove(id, disposal), CompletableFuture::allOf);
     }
 
@@ -443,7 +458,10 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     @GuardedBy("applyLock")
     private boolean mayOpenLazily(ReplicaAssignmentChange.Assigned next) {
-        return assigned.size() > EAGER_OPEN_LIMIT
+        boolean hasLostFiles =
+                lastHighWatermark(next.id()) > 0 && !filesAtStart.contains(next.id());
+        return Math.max(assigned.size(), filesAtStart.size()) > EAGER_OPEN_LIMIT
+                && !hasLostFiles
                 && LazyPartition.mayOpenLazily(next, context.identity().nodeId());
     }
 
@@ -472,15 +490,6 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private void replace(LazyPartition lazyPartition, Partition opened) {
         open.replace(lazyPartition.id(), lazyPartition, opened);
         changes.incrementAndGet();
-    }
-
-    /// Opens some of the unused partitions that have files, because retention must apply to them
-    /// too.
-    void openSomeLazyPartitions() {
-        lazy().stream()
-                .filter(LazyPartition::hasFiles)
-                .limit(MAX_LAZY_OPENS_PER_CHECK)
-                .forEach(LazyPartition::open);
     }
 
     private List<LazyPartition> lazy() {
@@ -739,6 +748,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
     }
 
+    @GuardedBy("applyLock")
     private void changePartition(
             ReplicaAssignmentChange.Assigned last, ReplicaAssignmentChange.Assigned next) {
         if (next.equals(last)) {
@@ -746,7 +756,15 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
         switch (open.get(next.id())) {
             case LocalPartition partition -> {
-                partition.applyImage(next.assignment(), next.config(), next.logConfig());
+                Runnable update =
+                        () ->
+                                partition.applyImage(
+                                        next.assignment(), next.config(), next.logConfig());
+                if (partition.isInUse()) {
+                    update.run();
+                } else {
+                    idleUpdates.add(update);
+                }
                 quarantine.onAssignment(partition, next.assignment());
             }
             case LazyPartition lazyPartition -> lazyPartition.update(next);

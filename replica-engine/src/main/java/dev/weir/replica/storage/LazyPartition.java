@@ -83,7 +83,7 @@ final class LazyPartition implements Partition {
     /// `max.compaction.lag.ms` must be open, because only open logs are checked for that deadline.
     static boolean mayOpenLazily(ReplicaAssignmentChange.Assigned next, int nodeId) {
         var assignment = next.assignment();
-        return assignment.replicaIds().equals(List.of(nodeId))
+        return assignment.replicas().size() == 1
                 && assignment.isr().equals(List.of(nodeId))
                 && !assignment.fsyncUnconfirmed()
                 && !next.logConfig().compaction().hasMaxLag();
@@ -92,10 +92,6 @@ final class LazyPartition implements Partition {
     /// Returns the metadata with which the partition is opened.
     ReplicaAssignmentChange.Assigned assigned() {
         return assigned;
-    }
-
-    boolean hasFiles() {
-        return hasFiles;
     }
 
     @Override
@@ -133,8 +129,10 @@ final class LazyPartition implements Partition {
     }
 
     /// Starts opening the partition without a request.
-    void open() {
-        forward(_ -> {});
+    ///
+    /// @param onOpened runs once it is open or offline; must not block
+    void open(Runnable onOpened) {
+        forward(_ -> onOpened.run());
     }
 
     private void forward(Consumer<Partition> call) {
@@ -278,6 +276,12 @@ final class LazyPartition implements Partition {
                 false,
                 false,
                 false);
+    }
+
+    @Override
+    public Optional<PartitionStatus.Fault> fault() {
+        var current = delegate.getNow(null);
+        return current == null ? Optional.empty() : current.fault();
     }
 
     /// A fetch that can be cancelled before the partition is open.

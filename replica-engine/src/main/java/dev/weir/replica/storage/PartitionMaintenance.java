@@ -62,7 +62,6 @@ final class PartitionMaintenance {
                             budget.evictIdle(wallMs);
                             budget.evictExcess(wallMs);
                         });
-        partitions.openSomeLazyPartitions();
     }
 
     /// See [LocalPartition#checkCompaction].

@@ -49,6 +49,7 @@ final class StrayPartitionTracker {
     private final Predicate<TopicIdPartition> inOtherDirectory;
     private final HashMap<TopicIdPartition, Long> firstSeenMs = new HashMap<>();
     private boolean hasScanned;
+    private @Nullable Set<TopicIdPartition> filesAtStart;
     private volatile Function<TopicIdPartition, OptionalInt> uncleanEpochs = _ -> OptionalInt.of(0);
 
     /// The strays that are never removed automatically; meaningful once `isClassified`.
@@ -78,7 +79,7 @@ final class StrayPartitionTracker {
 
     /// Returns the partitions that have files in this directory, or an empty set if it cannot be
     /// listed.
-    Set<TopicIdPartition> onDisk() {
+    private Set<TopicIdPartition> onDisk() {
         try {
             return Set.copyOf(directory.partitions());
         } catch (LogException e) {
@@ -103,6 +104,14 @@ final class StrayPartitionTracker {
         return directory.disk().isDirectory(directory.path().resolve(id.directoryName()));
     }
 
+    /// Returns the result of [#onDisk] at the first call, which precedes the first append.
+    synchronized Set<TopicIdPartition> onDiskAtStart() {
+        if (filesAtStart == null) {
+            filesAtStart = onDisk();
+        }
+        return filesAtStart;
+    }
+
     /// Updates the strays after an image was applied that is at least as new as the registration.
     ///
     /// @param assigned all partitions that the image assigns to this directory
@@ -111,7 +120,7 @@ final class StrayPartitionTracker {
         if (!hasScanned) {
             hasScanned = true;
             reportAbandonedCopies(assigned);
-            for (var id : onDisk()) {
+            for (var id : onDiskAtStart()) {
                 if (assigned.contains(id)) {
                     continue;
                 }
@@ -139,7 +148,7 @@ final class StrayPartitionTracker {
     private void reportAbandonedCopies(Set<TopicIdPartition> assigned) {
         var quarantine = directory.quarantine();
         try {
-            for (var entry : quarantine.list()) {
+            for (var entry : quarantine.knownEntries()) {
                 if (!assigned.contains(entry.partition())) {
                     quarantine.replaced(entry.partition()).forEach(quarantine::markOverdue);
                 }

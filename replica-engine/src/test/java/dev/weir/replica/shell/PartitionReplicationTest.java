@@ -94,6 +94,57 @@ class PartitionReplicationTest {
     }
 
     @Test
+    void leaderAndIsrChangesOfIdlePartitionWriteNothing() {
+        leadAndSettle();
+        cluster.leader().produce("a", TestBatches.of("one"), Acks.ALL);
+        cluster.advanceTime(1_000);
+        var before = cluster.nodes.values().stream().map(node -> node.disk.operations()).toList();
+
+        cluster.elect(2, 2, 3);
+        cluster.advanceTime(1_000);
+
+        assertThat(cluster.isr).hasSize(3);
+        assertThat(cluster.nodes.values())
+                .extracting(node -> node.disk.operations())
+                .isEqualTo(before);
+    }
+
+    @Test
+    void onlyIdlePartitionDefersBrokenLink() {
+        leadAndSettle();
+        var follower = cluster.node(2).partition;
+        cluster.advanceTime(1_000);
+        cluster.delivered.clear();
+
+        assertThat(follower.deferLinkBroken(1, ReplicationLane.IN_SYNC)).isTrue();
+        cluster.advanceTime(1_000);
+        assertThat(cluster.delivered).isEmpty();
+
+        follower.processDeferred();
+        cluster.advanceTime(1_000);
+        assertThat(cluster.delivered).anyMatch(ReplicaMessage.OpenSession.class::isInstance);
+
+        cluster.leader().produce("a", TestBatches.of("one"), Acks.ALL);
+        cluster.advanceTime(1_000);
+        assertThat(follower.deferLinkBroken(1, ReplicationLane.IN_SYNC)).isFalse();
+    }
+
+    @Test
+    void deferredBrokenLinkDoesNotEndLaterSession() {
+        leadAndSettle();
+        var leader = cluster.leader().partition;
+        assertThat(leader.deferLinkBroken(2, ReplicationLane.IN_SYNC)).isTrue();
+        cluster.node(2).partition.onLinkBroken(1, ReplicationLane.IN_SYNC);
+        cluster.advanceTime(500);
+
+        leader.processDeferred();
+        cluster.leader().produce("a", TestBatches.of("one"), Acks.ALL);
+        cluster.settle();
+
+        assertAccepted(cluster.leader(), "a");
+    }
+
+    @Test
     void anIdlePartitionSendsNothing() {
         leadAndSettle();
         cluster.leader().produce("a", TestBatches.of("one"), Acks.ALL);

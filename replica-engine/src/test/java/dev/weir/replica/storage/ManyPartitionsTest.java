@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.storage;
 
+import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
@@ -12,6 +14,7 @@ import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.Partition;
+import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.AssignedReplica;
 import dev.weir.replica.core.AssignmentBuilder;
@@ -24,6 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -122,6 +127,24 @@ class ManyPartitionsTest {
 
         try (var directory = open(2)) {
             assertThat(partition(directory, PARTITIONS - 1).isUnopened()).isFalse();
+        }
+    }
+
+    @Test
+    void lostFilesAreReportedWithoutRequest() throws IOException {
+        try (var directory = open(1)) {
+            produce(partition(directory, PARTITIONS - 1), "a").join();
+            produce(partition(directory, PARTITIONS - 2), "a").join();
+        }
+        Files.move(path().resolve(TOPIC + "-" + (PARTITIONS - 1)), temporary.resolve("moved"));
+        Files.delete(
+                path().resolve(TOPIC + "-" + (PARTITIONS - 2)).resolve("00000000000000000000.log"));
+
+        try (var directory = open(2)) {
+            assertThat(partition(directory, PARTITIONS - 1).fault())
+                    .contains(PartitionStatus.Fault.LOST);
+            await("the background open")
+                    .until(() -> partition(directory, PARTITIONS - 2).fault().isPresent());
         }
     }
 

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.mailbox;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/// Hands mailboxes to their workers in batches, while a thread posts an event to each of many. A
+/// batch wakes one worker, and its turns share their output (see [OutputCork]).
+///
+/// Thread-safe: an instance is confined to the thread that is in [#forEach].
+public final class TurnBatch {
+
+    private static final ThreadLocal<@Nullable TurnBatch> CURRENT = new ThreadLocal<>();
+
+    private final List<Mailbox<?>> mailboxes = new ArrayList<>();
+    private @Nullable Executor workers;
+
+    private TurnBatch() {}
+
+    /// Processes items on the calling thread, and schedules the turns that they cause, in order,
+    /// before it returns or throws.
+    ///
+    /// @param action must not block, because the mailboxes of earlier items may still be held back
+    public static <T> void forEach(Iterable<T> items, Consumer<? super T> action) {
+        var outer = CURRENT.get();
+        var batch = new TurnBatch();
+        CURRENT.set(batch);
+        try {
+            items.forEach(action);
+        } finally {
+            CURRENT.set(outer);
+            batch.submit();
+        }
+    }
+
+    /// Schedules a turn of a mailbox that the caller owns, with the current batch if there is one.
+    static void schedule(Mailbox<?> mailbox, Executor workers) {
+        var batch = CURRENT.get();
+        if (batch == null) {
+            workers.execute(() -> Trampoline.runNow(mailbox));
+            return;
+        }
+        if (!workers.equals(batch.workers)
+                || batch.mailboxes.size() >= OutputCork.MAX_CORKED_ITEMS) {
+            batch.submit();
+        }
+        batch.workers = workers;
+        batch.mailboxes.add(mailbox);
+    }
+
+    private void submit() {
+        if (workers != null && !mailboxes.isEmpty()) {
+            var turns = List.copyOf(mailboxes);
+            mailboxes.clear();
+            workers.execute(() -> OutputCork.forEach(turns, Trampoline::runNow));
+        }
+    }
+}
