@@ -38,10 +38,10 @@ final class ReplicaMetadataPublisher implements AutoCloseable {
         this.halt = halt;
         this.feed =
                 new LatestImageDispatcher(
-                        image -> {
+                        (image, scope) -> {
                             var current = assigner;
                             if (current != null) {
-                                current.apply(image);
+                                current.apply(image, scope);
                             }
                         },
                         halt::halt);

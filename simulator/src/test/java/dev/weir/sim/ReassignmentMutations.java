@@ -33,8 +33,8 @@ final class ReassignmentMutations {
                                     "a leader derives the minimum ISR from the number of replicas",
                                     "K1",
                                     APPLIER,
-                                    "topic.topicId(), state.replicationFactor());",
-                                    "topic.topicId(), state.replicas().size());")
+                                    "id.topicId(), state.replicationFactor()),",
+                                    "id.topicId(), state.replicas().size()),")
                             .withLikelySeed(14),
                     inController(
                             "an added replica becomes the preferred leader at once",
@@ -157,7 +157,7 @@ final class ReassignmentMutations {
                                     "a node keeps a replica that was removed",
                                     "K7",
                                     APPLIER,
-                                    "addRemoved(image, changes);",
+                                    "assigned.addAll(removed);",
                                     "")
                             .withLikelySeed(4));
 

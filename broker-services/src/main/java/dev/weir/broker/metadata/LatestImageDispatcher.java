@@ -1,32 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.metadata;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 
 /// Delivers metadata images to a callback on a dedicated thread, so that a slow callback never
 /// blocks the thread that applies metadata. If the callback falls behind, it receives only the
 /// latest image.
 public final class LatestImageDispatcher implements ImageListener, AutoCloseable {
 
-    private final Consumer<ClusterImage> consumer;
+    private record Update(ClusterImage image, ChangeScope scope) {}
+
+    private final BiConsumer<ClusterImage, ChangeScope> consumer;
     private final BiConsumer<String, Throwable> onFailure;
-    private final AtomicReference<@Nullable ClusterImage> latest = new AtomicReference<>();
+
     private final Object signal = new Object();
     private final Thread thread;
+
+    @GuardedBy("signal")
+    private @Nullable ClusterImage latest;
+
+    @GuardedBy("signal")
+    private ChangeScope scope = new ChangeScope();
+
+    @GuardedBy("signal")
     private boolean closed;
 
-    /// @param consumer receives the latest image; may block
+    /// @param consumer receives the latest image, and what has changed since the previous one; may
+    ///   block
     /// @param onFailure called once if the consumer throws; no more images are delivered afterwards
     public LatestImageDispatcher(
-            Consumer<ClusterImage> consumer, BiConsumer<String, Throwable> onFailure) {
+            BiConsumer<ClusterImage, ChangeScope> consumer,
+            BiConsumer<String, Throwable> onFailure) {
         this.consumer = consumer;
         this.onFailure = onFailure;
         this.thread = new Thread(this::run, "weir-metadata-feed");
@@ -40,12 +52,18 @@ public final class LatestImageDispatcher implements ImageListener, AutoCloseable
 
     @Override
     public void onSnapshot(ClusterImage image) {
-        offer(image);
+        synchronized (signal) {
+            scope = ChangeScope.everything();
+            offer(image);
+        }
     }
 
     @Override
     public void onDelta(ClusterImage image, ImageDelta delta) {
-        offer(image);
+        synchronized (signal) {
+            scope.add(image, delta);
+            offer(image);
+        }
     }
 
     /// Stops the dispatcher, waiting for the consumer to finish the current image.
@@ -68,24 +86,18 @@ public final class LatestImageDispatcher implements ImageListener, AutoCloseable
         }
     }
 
+    @GuardedBy("signal")
     private void offer(ClusterImage image) {
-        latest.accumulateAndGet(image, LatestImageDispatcher::newer);
-        synchronized (signal) {
-            signal.notifyAll();
+        if (latest == null || latest.offset() <= image.offset()) {
+            latest = image;
         }
-    }
-
-    private static ClusterImage newer(@Nullable ClusterImage waiting, ClusterImage offered) {
-        return waiting != null && waiting.offset() > offered.offset() ? waiting : offered;
+        signal.notifyAll();
     }
 
     private void run() {
         try {
-            while (awaitImage()) {
-                var image = latest.getAndSet(null);
-                if (image != null) {
-                    consumer.accept(image);
-                }
+            for (var update = take(); update != null; update = take()) {
+                consumer.accept(update.image(), update.scope());
             }
         } catch (Throwable e) {
             // Catch errors too: otherwise heartbeats would continue and the node could still be
@@ -94,17 +106,20 @@ public final class LatestImageDispatcher implements ImageListener, AutoCloseable
         }
     }
 
-    /// Waits for an image. Returns false if the dispatcher is closed.
-    private boolean awaitImage() {
+    /// Waits for an image. Returns null if the dispatcher is closed.
+    private @Nullable Update take() {
         synchronized (signal) {
-            while (!closed && latest.get() == null) {
+            while (!closed && latest == null) {
                 try {
                     signal.wait();
                 } catch (InterruptedException e) {
-                    return false;
+                    return null;
                 }
             }
-            return !closed;
+            var update = closed || latest == null ? null : new Update(latest, scope);
+            latest = null;
+            scope = new ChangeScope();
+            return update;
         }
     }
 }

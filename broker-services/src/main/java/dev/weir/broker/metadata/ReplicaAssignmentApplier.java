@@ -21,10 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -32,8 +33,9 @@ import java.util.function.Consumer;
 /// Applies metadata images to this node's replicas: creates, updates and removes them to match each
 /// image.
 ///
-/// It compares whole images instead of replaying deltas, so a slow disk makes the next update
-/// larger but never builds a queue.
+/// It compares images instead of replaying deltas, so a slow disk makes the next update larger but
+/// never builds a queue. Only the parts in a [ChangeScope] are compared, unless a broker or the
+/// configuration of all topics has changed.
 ///
 /// Not thread-safe: called by one thread at a time, which may block while partitions open.
 public final class ReplicaAssignmentApplier {
@@ -69,12 +71,17 @@ public final class ReplicaAssignmentApplier {
 
     /// Updates the replicas to match `image`. An image older than the last applied one is ignored.
     public void apply(ClusterImage image) {
+        apply(image, ChangeScope.everything());
+    }
+
+    /// Like [#apply(ClusterImage)], given what has changed since the image of the previous call.
+    public void apply(ClusterImage image, ChangeScope scope) {
         boolean older = image.offset() < registrationOffset || image.offset() < current.offset();
         if (older) {
             return;
         }
         var defaults = defaults(image);
-        var changes = computeChanges(image, !defaults.equals(currentDefaults));
+        var changes = new Comparison(image, !defaults.equals(currentDefaults)).run(scope);
         if (!changes.isEmpty()) {
             LOG.debug(
                     "Applying metadata offset {} with {} replica changes",
@@ -87,26 +94,7 @@ public final class ReplicaAssignmentApplier {
         onApplied.accept(image);
     }
 
-    /// Images share their unchanged parts, so cheap identity comparisons suffice.
-    @SuppressWarnings("ReferenceEquality")
-    private List<ReplicaAssignmentChange> computeChanges(
-            ClusterImage image, boolean defaultsChanged) {
-        var changes = new ArrayList<ReplicaAssignmentChange>();
-        var configsChanged = !image.configs().byScope().equals(current.configs().byScope());
-        var brokers = changedBrokers(image);
-        for (var topic : image.topics().all()) {
-            var before = current.topics().topic(topic.topicId()).orElse(null);
-            var reconfigured = defaultsChanged || (configsChanged && configsDiffer(topic, image));
-            if (topic != before || reconfigured || !brokers.isEmpty()) {
-                addAssigned(topic, reconfigured ? null : before, brokers, image, changes);
-            }
-        }
-        addRemoved(image, changes);
-        return changes;
-    }
-
-    /// Returns the brokers whose state has changed. A leader needs each follower's incarnation and
-    /// its eligibility for the ISR.
+    /// Returns the brokers whose state has changed in a way that affects an [AssignedReplica].
     @SuppressWarnings("ReferenceEquality")
     private Set<Integer> changedBrokers(ClusterImage image) {
         if (image.brokers() == current.brokers()) {
@@ -114,7 +102,10 @@ public final class ReplicaAssignmentApplier {
         }
         var changed = new HashSet<Integer>();
         for (var broker : image.brokers().all()) {
-            if (current.brokers().broker(broker.nodeId()).orElse(null) != broker) {
+            if (current.brokers()
+                    .broker(broker.nodeId())
+                    .filter(before -> isSameForReplicas(before, broker))
+                    .isEmpty()) {
                 changed.add(broker.nodeId());
             }
         }
@@ -126,83 +117,161 @@ public final class ReplicaAssignmentApplier {
         return changed;
     }
 
+    private static boolean isSameForReplicas(BrokerState before, BrokerState after) {
+        return before.incarnation().equals(after.incarnation())
+                && before.isFenced() == after.isFenced()
+                && before.isShuttingDown() == after.isShuttingDown()
+                && before.failedDirectories().equals(after.failedDirectories());
+    }
+
     /// Returns the values that topics inherit, which also depend on which brokers are registered.
     private List<String> defaults(ClusterImage image) {
         var resolver = new ConfigResolver(image, nodeId, fileConfigs);
         return TopicDefaults.keys().stream().map(key -> resolver.inherited(key).value()).toList();
     }
 
-    /// Returns whether the topic's configuration has changed, or the cluster's, which affects every
-    /// topic.
-    private boolean configsDiffer(TopicImage topic, ClusterImage image) {
-        return differs(image, new ConfigScope.Topic(topic.topicId()))
-                || differs(image, new ConfigScope.Cluster());
-    }
+    private record SettingsKey(UUID topicId, int replicationFactor) {}
 
-    private boolean differs(ClusterImage image, ConfigScope scope) {
-        return !image.configs().of(scope).equals(current.configs().of(scope));
-    }
-
-    /// @param before the topic in the last applied image; null to update all of its partitions
+    /// Derives the replica changes from the current image and a newer one. Images share their
+    /// unchanged parts, so identity comparisons suffice.
     @SuppressWarnings("ReferenceEquality")
-    private void addAssigned(
-            TopicImage topic,
-            @Nullable TopicImage before,
-            Set<Integer> brokers,
-            ClusterImage image,
-            List<ReplicaAssignmentChange> changes) {
-        for (int partition = 0; partition < topic.partitions().size(); partition++) {
-            var state = topic.partitions().get(partition);
-            var unchanged =
-                    before != null
-                            && partition < before.partitions().size()
-                            && before.partitions().get(partition) == state
-                            && Collections.disjoint(brokers, state.replicas());
-            if (!unchanged && state.replicas().contains(nodeId)) {
-                var settings =
-                        TopicSettings.of(
-                                image,
-                                nodeId,
-                                fileConfigs,
-                                topic.topicId(),
-                                state.replicationFactor());
-                changes.add(
-                        new ReplicaAssignmentChange.Assigned(
-                                new TopicIdPartition(topic.topicId(), partition),
-                                assignment(state, image.brokers()),
-                                settings.partition(),
-                                settings.log(),
-                                image.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL
-                                        && state.mustRecordTornTail(nodeId),
-                                image.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL));
-            }
-        }
-    }
+    private final class Comparison {
+        private final ClusterImage image;
+        private final boolean isAllReconfigured;
+        private final Set<Integer> brokers;
 
-    @SuppressWarnings("ReferenceEquality")
-    private void addRemoved(ClusterImage image, List<ReplicaAssignmentChange> changes) {
-        for (var before : current.topics().all()) {
-            var topic = image.topics().topic(before.topicId()).orElse(null);
-            if (topic == before) {
-                continue;
-            }
-            for (int partition = 0; partition < before.partitions().size(); partition++) {
-                if (hasLocalReplica(before, partition)
-                        && (topic == null || !hasLocalReplica(topic, partition))) {
-                    var id = new TopicIdPartition(before.topicId(), partition);
-                    var successor =
-                            image.topics()
-                                    .partition(id)
-                                    .map(state -> assignment(state, image.brokers()));
-                    changes.add(new ReplicaAssignmentChange.Removed(id, successor));
+        /// The subset of `brokers` that are fenced and have not restarted.
+        private final Set<Integer> fenced = new HashSet<>();
+
+        private final Map<SettingsKey, TopicSettings> settings = new HashMap<>();
+        private final List<ReplicaAssignmentChange> assigned = new ArrayList<>();
+        private final List<ReplicaAssignmentChange> removed = new ArrayList<>();
+
+        /// @param haveDefaultsChanged true for the first image, too
+        Comparison(ClusterImage image, boolean haveDefaultsChanged) {
+            this.image = image;
+            this.isAllReconfigured = haveDefaultsChanged || differs(new ConfigScope.Cluster());
+            this.brokers = changedBrokers(image);
+            for (int node : brokers) {
+                var before = current.brokers().broker(node).map(BrokerState::incarnation);
+                var after =
+                        image.brokers()
+                                .broker(node)
+                                .filter(BrokerState::isFenced)
+                                .map(BrokerState::incarnation);
+                if (after.isPresent() && after.equals(before)) {
+                    fenced.add(node);
                 }
             }
         }
+
+        List<ReplicaAssignmentChange> run(ChangeScope scope) {
+            if (scope.isEverything() || isAllReconfigured || !brokers.isEmpty()) {
+                image.topics().all().forEach(topic -> compareTopic(topic.topicId()));
+                current.topics().all().stream()
+                        .map(TopicImage::topicId)
+                        .filter(topicId -> image.topics().topic(topicId).isEmpty())
+                        .forEach(this::compareTopic);
+            } else {
+                scope.topics().forEach(this::compareTopic);
+                scope.partitions().stream()
+                        .filter(id -> !scope.topics().contains(id.topicId()))
+                        .forEach(this::comparePartition);
+            }
+            assigned.addAll(removed);
+            return assigned;
+        }
+
+        private boolean differs(ConfigScope scope) {
+            return image.configs() != current.configs()
+                    && !image.configs().of(scope).equals(current.configs().of(scope));
+        }
+
+        private void compareTopic(UUID topicId) {
+            var before = partitionsOf(current, topicId);
+            var after = partitionsOf(image, topicId);
+            boolean isReconfigured = isAllReconfigured || differs(new ConfigScope.Topic(topicId));
+            if (before == after && !isReconfigured && brokers.isEmpty()) {
+                return;
+            }
+            for (int i = 0; i < Math.max(before.size(), after.size()); i++) {
+                compare(
+                        new TopicIdPartition(topicId, i),
+                        i < before.size() ? before.get(i) : null,
+                        i < after.size() ? after.get(i) : null,
+                        isReconfigured);
+            }
+        }
+
+        private void comparePartition(TopicIdPartition id) {
+            compare(
+                    id,
+                    current.topics().partition(id).orElse(null),
+                    image.topics().partition(id).orElse(null),
+                    false);
+        }
+
+        private void compare(
+                TopicIdPartition id,
+                @Nullable PartitionState before,
+                @Nullable PartitionState after,
+                boolean isReconfigured) {
+            if (after != null && after.replicas().contains(nodeId)) {
+                if (isReconfigured || after != before || needsBrokerChange(after)) {
+                    assign(id, after);
+                }
+            } else if (before != null && before.replicas().contains(nodeId)) {
+                var successor =
+                        Optional.ofNullable(after).map(state -> assignment(state, image.brokers()));
+                removed.add(new ReplicaAssignmentChange.Removed(id, successor));
+            }
+        }
+
+        /// A follower needs only its own eligibility, and only in the ELR, from which it may
+        /// replace its leader. A leader needs the incarnation of each follower, and the eligibility
+        /// of those outside the ISR. The fencing of a node therefore updates no in-sync partition
+        /// before the controller has changed it, which it does for active ones first.
+        private boolean needsBrokerChange(PartitionState state) {
+
+            if (state.leader().orElse(PartitionAssignment.NO_LEADER) != nodeId) {
+                return brokers.contains(nodeId) && state.elr().contains(nodeId);
+            }
+            for (var node : state.replicas()) {
+                if (node != nodeId
+                        && brokers.contains(node)
+                        && !(fenced.contains(node) && state.isr().contains(node))) {
+                    return true;
+                }
+            }
+            return false;
+        }
+
+        private void assign(TopicIdPartition id, PartitionState state) {
+            var topic =
+                    settings.computeIfAbsent(
+                            new SettingsKey(id.topicId(), state.replicationFactor()),
+                            key ->
+                                    TopicSettings.of(
+                                            image,
+                                            nodeId,
+                                            fileConfigs,
+                                            key.topicId(),
+                                            key.replicationFactor()));
+            boolean hasRecoveryLevel = image.featureLevel() >= FeatureLevelSet.RECOVERY_LEVEL;
+            assigned.add(
+                    new ReplicaAssignmentChange.Assigned(
+                            id,
+                            assignment(state, image.brokers()),
+                            topic.partition(),
+                            topic.log(),
+                            hasRecoveryLevel && state.mustRecordTornTail(nodeId),
+                            hasRecoveryLevel));
+        }
     }
 
-    private boolean hasLocalReplica(TopicImage topic, int partition) {
-        return partition < topic.partitions().size()
-                && topic.partitions().get(partition).replicas().contains(nodeId);
+    private static List<PartitionState> partitionsOf(ClusterImage image, UUID topicId) {
+        var topic = image.topics().topic(topicId);
+        return topic.isPresent() ? topic.get().partitions() : List.of();
     }
 
     private static PartitionAssignment assignment(PartitionState state, BrokersImage brokers) {

@@ -1,15 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.replication;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+
 import dev.weir.broker.limits.HeapScale;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.OutputCork;
+import dev.weir.mailbox.TurnBatch;
 import dev.weir.replica.ReplicaLinks;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.shell.LocalPartition;
+import dev.weir.replica.shell.PartitionExecutors;
 import dev.weir.replica.storage.PartitionRegistry;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,6 +26,9 @@ import java.util.concurrent.ConcurrentHashMap;
 /// waits here until this node has applied the next metadata change. If it were rejected at once,
 /// the retries for hundreds of new partitions would take the time that a slow node needs to create
 /// them. Any other message for a missing replica is dropped.
+///
+/// Idle partitions learn of a broken link up to half a second late. When a node fails, thousands of
+/// them would otherwise try to reconnect while the partitions in use are changing their leaders.
 ///
 /// Thread-safe. On an event loop, the replica processes the message inline.
 public final class LocalReplicaInbox implements ReplicaInbox {
@@ -34,6 +43,10 @@ public final class LocalReplicaInbox implements ReplicaInbox {
 
     /// The latest request of each follower whose partition is missing here.
     private final Map<Follower, ReplicaMessage.OpenSession> waiting = new ConcurrentHashMap<>();
+
+    /// The replicas that have deferred a broken link. A timer is pending unless it is empty.
+    @GuardedBy("this")
+    private List<LocalPartition> deferred = new ArrayList<>();
 
     /// @param partitions this node's replicas
     /// @param links sends the rejections
@@ -80,7 +93,24 @@ public final class LocalReplicaInbox implements ReplicaInbox {
 
     @Override
     public void linkBroken(int node, ReplicationLane lane, TopicIdPartition partition) {
-        find(partition).ifPresent(replica -> replica.onLinkBroken(node, lane));
+        var replica = find(partition);
+        if (replica.isPresent() && replica.get().deferLinkBroken(node, lane)) {
+            addDeferred(replica.get());
+        }
+    }
+
+    private synchronized void addDeferred(LocalPartition replica) {
+        if (deferred.isEmpty()) {
+            PartitionExecutors.SHARED_TIMER.execute(
+                    () -> TurnBatch.forEach(takeDeferred(), LocalPartition::processDeferred));
+        }
+        deferred.add(replica);
+    }
+
+    private synchronized List<LocalPartition> takeDeferred() {
+        var taken = deferred;
+        deferred = new ArrayList<>();
+        return taken;
     }
 
     @Override

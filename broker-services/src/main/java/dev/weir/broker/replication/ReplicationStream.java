@@ -5,6 +5,7 @@ import dev.weir.client.net.ConnectionActivity;
 import dev.weir.client.net.TransferProgress;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.OutputCork;
+import dev.weir.mailbox.TurnBatch;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
 
@@ -327,7 +328,8 @@ final class ReplicationStream implements FrameOutbox.Owner {
     }
 
     private void notifySlowTransfer() {
-        partitions.forEach(
+        TurnBatch.forEach(
+                partitions,
                 partition -> context.inbox().slowTransfer(peer.node(), peer.lane(), partition));
     }
 
@@ -367,7 +369,7 @@ final class ReplicationStream implements FrameOutbox.Owner {
         linkRole.onEnd(this);
         outbox.end();
         context.waiters(peer).resumeAll();
-        partitions.forEach(this::notifyLinkBroken);
+        TurnBatch.forEach(partitions, this::notifyLinkBroken);
     }
 
     private void notifyLinkBroken(TopicIdPartition partition) {

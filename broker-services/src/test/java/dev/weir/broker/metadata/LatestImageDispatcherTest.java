@@ -19,7 +19,7 @@ class LatestImageDispatcherTest {
         var error = new OutOfMemoryError("no memory for the image");
         try (var dispatcher =
                 new LatestImageDispatcher(
-                        _ -> {
+                        (_, _) -> {
                             throw error;
                         },
                         (_, cause) -> reported.complete(cause))) {

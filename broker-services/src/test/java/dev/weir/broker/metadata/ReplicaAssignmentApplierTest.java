@@ -6,12 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ControllerActivationState;
+import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.DirectoryFailed;
+import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
@@ -181,6 +185,72 @@ class ReplicaAssignmentApplierTest {
         assertThat(applied).hasSize(1);
     }
 
+    @Test
+    void fencingUpdatesOnlyLeadersWhoseIsrLacksTheNode() {
+        var inSync = new UUID(3, 3);
+        var state =
+                PartitionState.builder(List.of(NODE, 2), List.of(new UUID(9, NODE), new UUID(9, 2)))
+                        .isr(List.of(NODE, 2))
+                        .leader(OptionalInt.of(NODE))
+                        .build();
+        var before =
+                image(
+                        10,
+                        List.of(registered(1, 1), registered(2, 2), new BrokerUnfenced(2, 2)),
+                        topic(TOPIC, NODE, 2),
+                        topic(OTHER, 2, NODE),
+                        List.of(
+                                new TopicCreated(inSync, "in-sync"),
+                                new PartitionCreated(inSync, 0, state)));
+        applier.apply(before);
+
+        applier.apply(at(11, before.with(List.of(new BrokerFenced(2, 2)))), new ChangeScope());
+        assertThat(applied.getLast())
+                .extracting(change -> change.id().topicId())
+                .containsExactly(TOPIC);
+
+        applier.apply(at(12, before.with(List.of(registered(2, 3)))), new ChangeScope());
+        assertThat(applied.getLast())
+                .extracting(change -> change.id().topicId())
+                .containsExactly(TOPIC, inSync);
+    }
+
+    @Test
+    void scopeOfSeveralBatchesCoversAllTheirChanges() {
+        var created = new UUID(3, 3);
+        var image = image(10, topic(TOPIC, NODE), topic(OTHER, NODE), topic(new UUID(4, 4), NODE));
+        applier.apply(image, new ChangeScope());
+        assertThat(applied.getLast()).hasSize(3);
+        var scope = new ChangeScope();
+        for (var records :
+                List.<List<MetadataRecord>>of(
+                        List.of(new TopicDeleted(TOPIC)),
+                        topic(created, NODE),
+                        List.of(
+                                new ConfigSet(
+                                        new ConfigScope.Topic(OTHER),
+                                        "durability",
+                                        "replicated")))) {
+            var result =
+                    (ApplyResult.Applied)
+                            image.apply(
+                                    new MetadataBatch(
+                                            image.activation().activationId(),
+                                            image.activation().lastSeq() + 1,
+                                            records),
+                                    0,
+                                    image.offset() + 1);
+            image = result.image();
+            scope.add(image, result.delta());
+        }
+
+        applier.apply(image, scope);
+
+        assertThat(applied.getLast())
+                .extracting(change -> change.id().topicId())
+                .containsExactly(OTHER, created, TOPIC);
+    }
+
     @SafeVarargs
     private static ClusterImage image(long offset, List<MetadataRecord>... topics) {
         var records = new ArrayList<MetadataRecord>();
@@ -219,7 +289,7 @@ class ReplicaAssignmentApplierTest {
     private static ClusterImage at(long offset, ClusterImage image) {
         return new ClusterImage(
                 offset,
-                image.activation(),
+                new ControllerActivationState(0, 1, 0, image.activation().timelines()),
                 image.features(),
                 image.topics(),
                 image.brokers(),
