@@ -16,7 +16,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.UUID;
 
 /// Predicts the use of each disk while reassignments run, and decides whether one more fits.
 ///
@@ -40,7 +39,7 @@ final class DiskProjection {
     DiskProjection(ClusterUsage usage, Set<TopicIdPartition> replaced) {
         this.usage = usage;
         var image = usage.image();
-        var byDirectory = new HashMap<UUID, ProjectedDisk>();
+        var replicas = image.topics().counts().directories();
         for (var broker : image.brokers().all()) {
             var report = usage.nodes().get(broker.nodeId());
             for (var disk : report == null ? List.<NodeUsage.Disk>of() : report.disks()) {
@@ -52,17 +51,7 @@ final class DiskProjection {
                                             image.configs(), disk.totalBytes()));
                     var projected = new ProjectedDisk(broker.nodeId(), disk, minFreeBytes);
                     disks.computeIfAbsent(broker.nodeId(), _ -> new ArrayList<>()).add(projected);
-                    byDirectory.put(disk.directoryId(), projected);
-                }
-            }
-        }
-        for (var topic : image.topics().all()) {
-            for (var state : topic.partitions()) {
-                for (var directory : state.directories()) {
-                    var disk = byDirectory.get(directory);
-                    if (disk != null) {
-                        disk.replicas++;
-                    }
+                    projected.replicas = (int) replicas.of(disk.directoryId());
                 }
             }
         }

@@ -54,14 +54,7 @@ final class PlanEvaluator {
 
     private static List<PlacementPlan.NodeChange> nodeChanges(
             ClusterUsage usage, List<PlacementPlan.PartitionChange> changes, DiskProjection disks) {
-        var before = new Counts();
-        usage.image()
-                .topics()
-                .all()
-                .forEach(
-                        topic ->
-                                topic.partitions()
-                                        .forEach(state -> before.add(state.finalReplicas(), 1)));
+        var before = usage.image().topics().counts();
         var difference = new Counts();
         var incoming = new HashMap<Integer, Long>();
         var outgoing = new HashMap<Integer, Long>();
@@ -86,14 +79,16 @@ final class PlanEvaluator {
         var nodes = new ArrayList<PlacementPlan.NodeChange>();
         for (var broker : usage.image().brokers().all()) {
             int id = broker.nodeId();
+            int replicas = (int) before.replicas().of(id);
+            int leaders = (int) before.preferredLeaders().of(id);
             nodes.add(
                     new PlacementPlan.NodeChange(
                             id,
                             broker.registration().rack().orElse(""),
-                            before.replicas(id),
-                            before.replicas(id) + difference.replicas(id),
-                            before.leaders(id),
-                            before.leaders(id) + difference.leaders(id),
+                            replicas,
+                            replicas + difference.replicas(id),
+                            leaders,
+                            leaders + difference.leaders(id),
                             incoming.getOrDefault(id, 0L),
                             outgoing.getOrDefault(id, 0L),
                             disks.changes(id)));

@@ -3,11 +3,13 @@ package dev.weir.broker.reassignment.core;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
@@ -32,8 +34,7 @@ final class ReplicaBalancer {
 
     private final List<LayoutNode> nodes;
     private final List<LayoutPartition> movable;
-    private final PartitionScanner all;
-    private final Map<Integer, PartitionScanner> byTopic = new TreeMap<>();
+    private final Map<Integer, List<LayoutPartition>> byTopic;
 
     private ReplicaBalancer(ReplicaLayout layout) {
         nodes = layout.eligibleNodes();
@@ -44,12 +45,11 @@ final class ReplicaBalancer {
                                         !partition.state().isReassigning()
                                                 && partition.state().leader().isPresent())
                         .toList();
-        all = new PartitionScanner(movable);
-        movable.stream()
-                .collect(Collectors.groupingBy(LayoutPartition::topic))
-                .forEach(
-                        (topic, partitions) ->
-                                byTopic.put(topic, new PartitionScanner(partitions)));
+        byTopic =
+                movable.stream()
+                        .collect(
+                                Collectors.groupingBy(
+                                        LayoutPartition::topic, TreeMap::new, Collectors.toList()));
     }
 
     static void balance(ReplicaLayout layout) {
@@ -107,13 +107,10 @@ final class ReplicaBalancer {
                     equalize(
                             node -> node.replicas(topic),
                             LayoutNode::replicas,
-                            (from, to) -> transferReplica(entry.getValue(), from, to));
+                            replicaTransfers(entry.getValue()));
         }
         isChanged |=
-                equalize(
-                        LayoutNode::replicas,
-                        LayoutNode::replicas,
-                        (from, to) -> transferReplica(all, from, to));
+                equalize(LayoutNode::replicas, LayoutNode::replicas, replicaTransfers(movable));
         return isChanged;
     }
 
@@ -125,13 +122,9 @@ final class ReplicaBalancer {
                     equalize(
                             node -> node.leaders(topic),
                             LayoutNode::leaders,
-                            (from, to) -> transferLeader(entry.getValue(), from, to));
+                            leaderTransfers(entry.getValue()));
         }
-        isChanged |=
-                equalize(
-                        LayoutNode::leaders,
-                        LayoutNode::leaders,
-                        (from, to) -> transferLeader(all, from, to));
+        isChanged |= equalize(LayoutNode::leaders, LayoutNode::leaders, leaderTransfers(movable));
         return isChanged;
     }
 
@@ -157,8 +150,20 @@ final class ReplicaBalancer {
         return search.repeat(transfer);
     }
 
+    private static BiPredicate<LayoutNode, LayoutNode> replicaTransfers(
+            List<LayoutPartition> partitions) {
+        var byNode = new PartitionIndex<>(partitions, LayoutPartition::replicas);
+        return (from, to) -> transferReplica(byNode, from, to);
+    }
+
+    private static BiPredicate<LayoutNode, LayoutNode> leaderTransfers(
+            List<LayoutPartition> partitions) {
+        var byPair = new PartitionIndex<>(partitions, LeaderAndFollower::of);
+        return (from, to) -> transferLeader(byPair, from, to);
+    }
+
     private static boolean transferReplica(
-            PartitionScanner scanner, LayoutNode from, LayoutNode to) {
+            PartitionIndex<LayoutNode> byNode, LayoutNode from, LayoutNode to) {
         // Replicas of this size would equalize the bytes together with the counts.
         long idealBytes =
                 Math.max(0, from.bytes() - to.bytes())
@@ -171,26 +176,81 @@ final class ReplicaBalancer {
                         .thenComparing(
                                 each -> each.replicas().getFirst().equals(from) != needsLeader);
         var best =
-                scanner.findBest(
-                        partition ->
-                                from.replicas(partition.topic()) > to.replicas(partition.topic())
-                                        && partition.canReplace(from, to),
-                        order);
-        best.ifPresent(partition -> partition.replace(from, to));
+                byNode.scanner(from)
+                        .findBest(
+                                partition ->
+                                        from.replicas(partition.topic())
+                                                        > to.replicas(partition.topic())
+                                                && partition.canReplace(from, to),
+                                order);
+        best.ifPresent(partition -> byNode.update(partition, () -> partition.replace(from, to)));
         return best.isPresent();
     }
 
     private static boolean transferLeader(
-            PartitionScanner scanner, LayoutNode from, LayoutNode to) {
+            PartitionIndex<LeaderAndFollower> byPair, LayoutNode from, LayoutNode to) {
         var best =
-                scanner.findBest(
-                        partition ->
-                                from.leaders(partition.topic()) > to.leaders(partition.topic())
-                                        && partition.replicas().getFirst().equals(from)
-                                        && partition.isOn(to),
-                        Comparator.comparing(partition -> !partition.isChanged()));
-        best.ifPresent(partition -> partition.prefer(to));
+                byPair.scanner(new LeaderAndFollower(from, to))
+                        .findBest(
+                                partition ->
+                                        from.leaders(partition.topic())
+                                                        > to.leaders(partition.topic())
+                                                && partition.replicas().getFirst().equals(from)
+                                                && partition.isOn(to),
+                                Comparator.comparing(partition -> !partition.isChanged()));
+        best.ifPresent(partition -> byPair.update(partition, () -> partition.prefer(to)));
         return best.isPresent();
+    }
+
+    /// A preferred leader, and another replica of the same partition.
+    private record LeaderAndFollower(LayoutNode leader, LayoutNode follower) {
+        static List<LeaderAndFollower> of(LayoutPartition partition) {
+            var replicas = partition.replicas();
+            var pairs = new ArrayList<LeaderAndFollower>();
+            for (var follower : replicas.subList(1, replicas.size())) {
+                pairs.add(new LeaderAndFollower(replicas.getFirst(), follower));
+            }
+            return pairs;
+        }
+    }
+
+    /// Groups partitions by their nodes, so that a search does not visit the whole cluster. The
+    /// groups are built on first use, and keep the partitions that have left them since.
+    private static final class PartitionIndex<K> {
+        private final List<LayoutPartition> partitions;
+        private final Function<LayoutPartition, List<K>> keys;
+        private final Map<K, PartitionScanner> groups = new HashMap<>();
+
+        PartitionIndex(List<LayoutPartition> partitions, Function<LayoutPartition, List<K>> keys) {
+            this.partitions = partitions;
+            this.keys = keys;
+        }
+
+        PartitionScanner scanner(K key) {
+            if (groups.isEmpty()) {
+                partitions.forEach(partition -> add(partition, List.of()));
+            }
+            return group(key);
+        }
+
+        /// Runs a change of the partition's replicas, and adds it to its new groups.
+        void update(LayoutPartition partition, Runnable change) {
+            var before = keys.apply(partition);
+            change.run();
+            add(partition, before);
+        }
+
+        private void add(LayoutPartition partition, List<K> except) {
+            for (var key : keys.apply(partition)) {
+                if (!except.contains(key)) {
+                    group(key).partitions.add(partition);
+                }
+            }
+        }
+
+        private PartitionScanner group(K key) {
+            return groups.computeIfAbsent(key, _ -> new PartitionScanner());
+        }
     }
 
     /// Searches partitions in a circle, starting where the previous search ended. A search compares
@@ -198,12 +258,8 @@ final class ReplicaBalancer {
     private static final class PartitionScanner {
         private static final int MAX_MATCHES = 32;
 
-        private final List<LayoutPartition> partitions;
+        private final List<LayoutPartition> partitions = new ArrayList<>();
         private int position;
-
-        PartitionScanner(List<LayoutPartition> partitions) {
-            this.partitions = partitions;
-        }
 
         Optional<LayoutPartition> findBest(
                 Predicate<LayoutPartition> filter, Comparator<LayoutPartition> order) {
