@@ -31,6 +31,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Gatherers;
 
 /// Handles cluster-level admin requests: adding and removing quorum voters, unregistering brokers,
 /// electing partition leaders, and raising the feature level. Stateless.
@@ -166,7 +167,17 @@ public final class ClusterAdminService {
             return CompletableFuture.completedStage(
                     new Elected(new TreeMap<>(), metadata.image().offset()));
         }
-        return elect(partitions, kind, new TreeSet<>(), 0, caller);
+        var elected = new TreeSet<TopicIdPartition>();
+        CompletionStage<Long> offset = CompletableFuture.completedStage(0L);
+        for (var part :
+                partitions.stream()
+                        .gather(
+                                Gatherers.windowFixed(
+                                        ControllerCommand.ElectLeaders.MAX_PARTITIONS))
+                        .toList()) {
+            offset = offset.thenCompose(_ -> elect(new TreeSet<>(part), kind, elected, 0, caller));
+        }
+        return offset.thenApply(last -> new Elected(visible(elected, caller), last));
     }
 
     private SortedSet<TopicIdPartition> resolvePartitions(
@@ -190,9 +201,8 @@ public final class ClusterAdminService {
         return partitions;
     }
 
-    /// Repeats the command until it changes nothing, because a metadata batch holds a limited
-    /// number of elections.
-    private CompletionStage<Elected> elect(
+    /// Repeats the command until it changes nothing, and returns the last metadata offset.
+    private CompletionStage<Long> elect(
             SortedSet<TopicIdPartition> partitions,
             ElectionKind kind,
             SortedSet<TopicIdPartition> elected,
@@ -210,9 +220,7 @@ public final class ClusterAdminService {
                                     && round < MAX_ELECTION_ROUNDS) {
                                 return elect(partitions, kind, elected, round + 1, caller);
                             }
-                            return CompletableFuture.completedStage(
-                                    new Elected(
-                                            visible(elected, caller), committed.metadataOffset()));
+                            return CompletableFuture.completedStage(committed.metadataOffset());
                         });
     }
 

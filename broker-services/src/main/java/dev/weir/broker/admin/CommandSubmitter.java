@@ -5,6 +5,7 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ControllerErrors;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
+import dev.weir.broker.metadata.CommandCombiner;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
@@ -39,6 +40,7 @@ public final class CommandSubmitter {
     private final MetadataSource metadata;
     private final AppliedOffsetTracker appliedOffset;
     private final InFlightCommandLimiter limiter = new InFlightCommandLimiter();
+    private final CommandCombiner combiner = new CommandCombiner();
 
     /// @param metadata provides the connection to the controller
     /// @param appliedOffset the metadata offset that this node's replicas have applied
@@ -60,12 +62,12 @@ public final class CommandSubmitter {
     public <R extends CommandResult> CompletionStage<CommittedCommandResult<R>> submit(
             ControllerCommand command, Class<R> resultType, RequestContext caller) {
         long timeoutMs = caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
-        long deadlineMs = StreamTimer.nowMs() + timeoutMs;
         var attributed = withAuthor(command, caller);
         var sent =
-                limiter.submit(
-                        caller.owner().withoutClientId(),
-                        () -> send(attributed, deadlineMs - StreamTimer.nowMs()));
+                combiner.submit(
+                        attributed,
+                        Duration.ofMillis(timeoutMs),
+                        (combined, timeout) -> sendWithinLimit(combined, timeout, caller));
         return awaitApplied(sent, attributed, resultType);
     }
 
@@ -73,6 +75,14 @@ public final class CommandSubmitter {
     public <R extends CommandResult> CompletionStage<CommittedCommandResult<R>> submitWithoutAuthor(
             ControllerCommand command, Class<R> resultType) {
         return awaitApplied(send(command, ApiLimits.ACK_TIMEOUT_MS), command, resultType);
+    }
+
+    private CompletionStage<CommandOutcome> sendWithinLimit(
+            ControllerCommand command, Duration timeout, RequestContext caller) {
+        long deadlineMs = StreamTimer.nowMs() + timeout.toMillis();
+        return limiter.submit(
+                caller.owner().withoutClientId(),
+                () -> send(command, deadlineMs - StreamTimer.nowMs()));
     }
 
     private CompletionStage<CommandOutcome> send(ControllerCommand command, long timeoutMs) {

@@ -17,15 +17,15 @@ import java.util.function.Supplier;
 
 /// Limits the commands that one owner has at the controller through this node.
 ///
-/// A request for thousands of topics would otherwise overflow the controller's queue, which then
-/// rejects the rest of that request and the commands of other users and of nodes. Further commands
-/// wait here in order, while their request stays charged to its owner's memory.
+/// Many concurrent requests would otherwise fill the controller's queue, and delay the commands of
+/// other users and of nodes. Further commands wait here in order, while their request stays charged
+/// to its owner's memory.
 ///
 /// Thread-safe.
 final class InFlightCommandLimiter {
 
-    /// A quarter of the controller's queue.
-    static final int MAX_PER_OWNER = 256;
+    /// A low number suffices, because one command can fill a metadata batch.
+    static final int MAX_PER_OWNER = 32;
 
     private static final class OwnerQueue {
         final ArrayDeque<CompletableFuture<Void>> waiting = new ArrayDeque<>();

@@ -5,6 +5,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ControllerErrors;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.broker.metadata.CommandCombiner;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
@@ -25,7 +26,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Submits the items of a request about users, ACLs or quotas, in as many controller commands as
-/// they need, one after the other. Thread-safe.
+/// they need. The commands take effect in order, and share metadata batches. Thread-safe.
 final class SecurityCommandSubmitter {
     /// The maximum number of items in one request.
     static final int MAX_REQUEST_ITEMS = 10_000;
@@ -131,11 +132,16 @@ final class SecurityCommandSubmitter {
         requireSubmittable(items.size());
         var errors = new ArrayList<>(type.validate(items));
         CompletionStage<Long> offset = CompletableFuture.completedStage(image().offset());
-        for (var indexes : type.split(items, errors)) {
-            var command = toCommand.apply(indexes.stream().map(items::get).toList());
+        var groups = type.split(items, errors);
+        var commands =
+                groups.stream()
+                        .map(indexes -> toCommand.apply(indexes.stream().map(items::get).toList()))
+                        .toList();
+        var sent = submitTogether(commands, caller).iterator();
+        for (var indexes : groups) {
+            var result = sent.next();
             offset =
-                    offset.thenCompose(
-                                    _ -> submit(command, CommandResult.ItemResults.class, caller))
+                    offset.thenCompose(_ -> result)
                             .thenApply(
                                     committed -> {
                                         var rejections = committed.result().rejections();
@@ -148,6 +154,15 @@ final class SecurityCommandSubmitter {
                                     });
         }
         return offset.thenApply(last -> new ItemOutcomes(List.copyOf(errors), last));
+    }
+
+    private List<CompletionStage<CommittedCommandResult<CommandResult.ItemResults>>> submitTogether(
+            List<SecurityCommand> commands, RequestContext caller) {
+        return CommandCombiner.together(
+                () ->
+                        commands.stream()
+                                .map(each -> submit(each, CommandResult.ItemResults.class, caller))
+                                .toList());
     }
 
     /// Submits one command; see [CommandSubmitter#submit].

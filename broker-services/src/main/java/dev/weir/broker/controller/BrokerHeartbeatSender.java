@@ -10,6 +10,7 @@ import dev.weir.api.internal.v1.NotController;
 import dev.weir.api.internal.v1.OpenBrokerSession;
 import dev.weir.api.internal.v1.SessionRequest;
 import dev.weir.api.internal.v1.SessionResponse;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -75,6 +77,7 @@ final class BrokerHeartbeatSender implements BrokerSession {
     private volatile boolean isClosed;
     private volatile OptionalInt discoveredLeader = OptionalInt.empty();
     private volatile BrokerHeartbeat lastHeartbeat = BrokerHeartbeat.getDefaultInstance();
+    private volatile List<TopicIdPartition> writtenPartitions = List.of();
 
     BrokerHeartbeatSender(
             ControllerLocator locator,
@@ -137,6 +140,7 @@ final class BrokerHeartbeatSender implements BrokerSession {
                                 })
                         .setStalledConnectionMs(heartbeat.networkStallMs())
                         .build();
+        writtenPartitions = heartbeat.writtenPartitions();
         localSession().ifPresent(session -> session.heartbeat(heartbeat));
         enqueue(
                 () -> {
@@ -261,6 +265,7 @@ final class BrokerHeartbeatSender implements BrokerSession {
         private final int target;
         private final long startedAtNs = System.nanoTime();
         private boolean isOpen;
+        private List<TopicIdPartition> sentPartitions = List.of();
         private @Nullable ClientCallStreamObserver<SessionRequest> requests;
 
         private SessionStream(int target) {
@@ -291,7 +296,16 @@ final class BrokerHeartbeatSender implements BrokerSession {
         /// one supersedes it.
         private void sendHeartbeat() {
             if (requests != null && requests.isReady()) {
-                send(SessionRequest.newBuilder().setHeartbeat(lastHeartbeat).build());
+                var heartbeat = lastHeartbeat;
+                var written = writtenPartitions;
+                if (!written.equals(sentPartitions)) {
+                    heartbeat =
+                            heartbeat.toBuilder()
+                                    .setWritten(WrittenPartitionsCodec.encode(written))
+                                    .build();
+                    sentPartitions = written;
+                }
+                send(SessionRequest.newBuilder().setHeartbeat(heartbeat).build());
             }
         }
 

@@ -10,6 +10,7 @@ import dev.weir.api.internal.v1.SessionResponse;
 import dev.weir.api.internal.v1.SubmitRequest;
 import dev.weir.api.internal.v1.SubmitResponse;
 import dev.weir.broker.net.SenderVerifier;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.codec.MetadataProtoConverter;
 import dev.weir.metadata.controller.BrokerSession;
@@ -30,6 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -132,6 +134,7 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
 
         private final ServerCallStreamObserver<SessionResponse> responseObserver;
         private @Nullable BrokerSession session;
+        private List<TopicIdPartition> writtenPartitions = List.of();
         private boolean isClosed;
 
         private SessionStream(ServerCallStreamObserver<SessionResponse> responseObserver) {
@@ -185,6 +188,9 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
                 throw new IllegalArgumentException(
                         "received a heartbeat before the broker session was opened");
             }
+            if (heartbeat.hasWritten()) {
+                writtenPartitions = WrittenPartitionsCodec.decode(heartbeat.getWritten());
+            }
             if (!redirectIfNotLeader()) {
                 session.heartbeat(
                         new Heartbeat(
@@ -200,7 +206,8 @@ public final class ControllerGrpcHandler extends ControllerServiceGrpc.Controlle
                                     case GC_PRESSURE_NORMAL -> GcPressure.NORMAL;
                                     case GC_PRESSURE_ELEVATED, UNRECOGNIZED -> GcPressure.ELEVATED;
                                     case GC_PRESSURE_OVERLOADED -> GcPressure.OVERLOADED;
-                                }));
+                                },
+                                writtenPartitions));
             }
         }
 

@@ -118,6 +118,10 @@ final class MetadataFeedClient implements AutoCloseable {
     private volatile @Nullable String mismatch;
     private QuorumView view = QuorumView.getDefaultInstance();
     private final Map<Endpoint, Long> lastWarnedAtNs = new HashMap<>();
+
+    /// Whether the receiver has an image, and has processed every change since without an error.
+    private boolean canResume;
+
     private int attempts;
     private boolean isClosed;
 
@@ -234,6 +238,7 @@ final class MetadataFeedClient implements AutoCloseable {
                         FeedMetadataRequest.newBuilder()
                                 .setClusterId(MetadataProtoConverter.bytes(clusterId))
                                 .setNodeId(nodeId)
+                                .setCanResume(canResume && image.position().isPresent())
                                 .setAfterOffset(
                                         position.map(TimelinePosition::offset)
                                                 .orElse(image.offset()))
@@ -290,6 +295,7 @@ final class MetadataFeedClient implements AutoCloseable {
     /// Reopens the feed after an internal error. The old stream may have missed a change, and its
     /// flow-control window would be one message smaller.
     private void onStepFailed(Throwable failure) {
+        canResume = false;
         var current = feed;
         if (current != null) {
             onFeedEnded(current, "internal error: " + failure, RETRY_MS);
@@ -387,6 +393,10 @@ final class MetadataFeedClient implements AutoCloseable {
                                         receiver.image(), response.getChange());
                         receiver.onChange(applied.image(), applied.delta());
                     }
+                    case RESUMED -> {
+                        hasReceivedImage = true;
+                        mismatch = null;
+                    }
                     case QUORUM -> onQuorumView(response.getQuorum());
                     case EVENT_NOT_SET -> {}
                 }
@@ -395,6 +405,7 @@ final class MetadataFeedClient implements AutoCloseable {
                 endForGood(String.valueOf(e.getMessage()));
             } catch (MetadataException | IllegalArgumentException e) {
                 LOG.warn("Received an invalid message on the metadata feed from {}", address, e);
+                canResume = false;
                 onFeedEnded(this, "invalid message");
             }
         }
@@ -419,6 +430,9 @@ final class MetadataFeedClient implements AutoCloseable {
                 hasReceivedImage = true;
                 mismatch = null;
                 receiver.onImage(image);
+                canResume = true;
+                // Loading a large image is not silence of the voter.
+                lastReceivedAtNs = System.nanoTime();
             }
         }
 

@@ -13,12 +13,13 @@ import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.ImageSnapshotCodec;
+import dev.weir.metadata.quorum.RecentBatches;
 import dev.weir.metadata.record.MetadataBatch;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 
@@ -28,31 +29,30 @@ import java.util.Optional;
 final class MetadataFeedCodec {
 
     /// The maximum size of a reassembled image. An image with 100,000 partitions takes about 10 MB.
-    static final int MAX_IMAGE_BYTES = 256 * 1024 * 1024;
+    static final int MAX_IMAGE_BYTES =
+            Math.clamp(Runtime.getRuntime().maxMemory() / 4, 256 << 20, 1 << 30);
 
-    private static final int PART_BYTES = 512 * 1024;
+    /// A part ends with the frame that reaches this size.
+    private static final int PART_BYTES = 128 * 1024;
 
     private MetadataFeedCodec() {}
 
     /// Splits an encoded image into parts and marks the last one.
     static List<ImagePart> encodeImage(ClusterImage image) {
-        var bytes = new ByteArrayOutputStream();
-        try {
-            ImageSnapshotCodec.write(image, bytes);
-        } catch (IOException e) {
-            throw new UncheckedIOException("failed to encode the metadata image in memory", e);
-        }
-        var encoded = UnsafeByteOperations.unsafeWrap(bytes.toByteArray());
         var parts = new ArrayList<ImagePart>();
-        for (int from = 0; from < encoded.size(); from += PART_BYTES) {
-            int to = Math.min(encoded.size(), from + PART_BYTES);
-            parts.add(
-                    ImagePart.newBuilder()
-                            .setData(encoded.substring(from, to))
-                            .setLast(to == encoded.size())
-                            .build());
+        for (var frames = ImageSnapshotCodec.frames(image); frames.hasNext(); ) {
+            parts.add(nextPart(frames));
         }
         return parts;
+    }
+
+    /// Encodes the next part from [ImageSnapshotCodec#frames], which must not have ended.
+    static ImagePart nextPart(Iterator<byte[]> frames) {
+        var data = ByteString.EMPTY;
+        while (data.size() < PART_BYTES && frames.hasNext()) {
+            data = data.concat(UnsafeByteOperations.unsafeWrap(frames.next()));
+        }
+        return ImagePart.newBuilder().setData(data).setLast(!frames.hasNext()).build();
     }
 
     /// Encodes the batch that produced `image`. Its activation ID and sequence number are taken
@@ -70,6 +70,15 @@ final class MetadataFeedCodec {
                 .setOffset(delta.offset())
                 .setTerm(activation.term())
                 .setBatch(UnsafeByteOperations.unsafeWrap(encoded))
+                .build();
+    }
+
+    /// Encodes a batch that an observer has missed.
+    static ImageChange encodeChange(RecentBatches.Entry entry) {
+        return ImageChange.newBuilder()
+                .setOffset(entry.offset())
+                .setTerm(entry.term())
+                .setBatch(UnsafeByteOperations.unsafeWrap(entry.batch()))
                 .build();
     }
 

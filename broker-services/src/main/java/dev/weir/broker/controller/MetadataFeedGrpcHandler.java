@@ -119,7 +119,7 @@ public final class MetadataFeedGrpcHandler
         onEnd[0] = () -> feeds.remove(feed);
         feeds.add(feed);
         leaderCheckTask.wake();
-        feed.start(OptionalLong.of(request.getAfterOffset()));
+        feed.start(OptionalLong.of(request.getAfterOffset()), request.getCanResume());
     }
 
     /// Returns the observers that have recently called with metadata that this voter's does not

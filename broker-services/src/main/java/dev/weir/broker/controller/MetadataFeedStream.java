@@ -2,11 +2,12 @@
 package dev.weir.broker.controller;
 
 import dev.weir.api.internal.v1.FeedMetadataResponse;
-import dev.weir.api.internal.v1.ImagePart;
 import dev.weir.api.internal.v1.QuorumPeer;
 import dev.weir.api.internal.v1.QuorumView;
 import dev.weir.common.TimelinePosition;
 import dev.weir.metadata.codec.MetadataProtoConverter;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.ImageSnapshotCodec;
 import dev.weir.metadata.quorum.MetadataQuorum;
 import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.metadata.watch.ImageWatch;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -29,7 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Sends metadata updates from a voter to one observer. It sends only while the transport is ready,
-/// so a slow observer holds at most the watch's bounded queue and the parts of one image.
+/// so a slow observer holds at most the watch's bounded queue and one part of an image.
 ///
 /// State is confined to the single thread that serves all feeds.
 final class MetadataFeedStream {
@@ -45,7 +47,8 @@ final class MetadataFeedStream {
     private final Executor executor;
     private final Runnable onEnd;
     private final AtomicBoolean isSendScheduled = new AtomicBoolean();
-    private final ArrayDeque<ImagePart> parts = new ArrayDeque<>();
+    private Iterator<byte[]> frames = Collections.emptyIterator();
+    private boolean mayResume;
     private @Nullable ImageWatch watch;
     private @Nullable OptionalInt lastSentLeader;
     private long lastSentAtNs;
@@ -70,10 +73,15 @@ final class MetadataFeedStream {
     /// Starts the feed.
     ///
     /// @param afterOffset the last metadata offset that the observer has
-    void start(OptionalLong afterOffset) {
+    /// @param canResume whether the observer has the image at its position
+    void start(OptionalLong afterOffset, boolean canResume) {
         call.setOnReadyHandler(this::signal);
         call.setOnCancelHandler(() -> enqueue(this::end));
-        enqueue(() -> watch = quorum.watch(afterOffset, this::signal));
+        enqueue(
+                () -> {
+                    mayResume = canResume;
+                    watch = quorum.watch(afterOffset, this::signal);
+                });
         signal();
     }
 
@@ -116,10 +124,12 @@ final class MetadataFeedStream {
     private void send() {
         sendQuorumViewIfDue();
         while (!isClosed && watch != null && call.isReady()) {
-            var part = parts.poll();
-            if (part != null) {
-                call.onNext(FeedMetadataResponse.newBuilder().setImage(part).build());
-                continue;
+            if (frames.hasNext()) {
+                sendImagePart();
+                // The other feeds get a turn, or their observers would time out behind a large
+                // image.
+                signal();
+                return;
             }
             var event = watch.poll();
             if (event.isEmpty()) {
@@ -131,8 +141,7 @@ final class MetadataFeedStream {
 
     private void send(ImageWatchEvent event) {
         switch (event) {
-            case ImageWatchEvent.Snapshot(var image) ->
-                    parts.addAll(MetadataFeedCodec.encodeImage(image));
+            case ImageWatchEvent.Snapshot(var image) -> startImage(image);
             case ImageWatchEvent.Delta(var image, var delta) ->
                     call.onNext(
                             FeedMetadataResponse.newBuilder()
@@ -146,6 +155,35 @@ final class MetadataFeedStream {
                                 .asRuntimeException());
             }
         }
+    }
+
+    /// Brings the observer to `image`, with only the batches that it has missed if possible.
+    private void startImage(ClusterImage image) {
+        var missed =
+                observerPosition
+                        .filter(_ -> mayResume)
+                        .flatMap(position -> quorum.recentBatches().between(position, image));
+        mayResume = false;
+        if (missed.isEmpty()) {
+            frames = ImageSnapshotCodec.frames(image);
+            return;
+        }
+        call.onNext(FeedMetadataResponse.newBuilder().setResumed(true).build());
+        for (var entry : missed.get()) {
+            call.onNext(
+                    FeedMetadataResponse.newBuilder()
+                            .setChange(MetadataFeedCodec.encodeChange(entry))
+                            .build());
+        }
+    }
+
+    private void sendImagePart() {
+        var part = MetadataFeedCodec.nextPart(frames);
+        if (part.getLast()) {
+            // Releases the image.
+            frames = Collections.emptyIterator();
+        }
+        call.onNext(FeedMetadataResponse.newBuilder().setImage(part).build());
     }
 
     /// Sends the quorum view when the leader changes, so that the observer can leave a voter that
@@ -187,7 +225,7 @@ final class MetadataFeedStream {
             return;
         }
         isClosed = true;
-        parts.clear();
+        frames = Collections.emptyIterator();
         if (watch != null) {
             watch.close();
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.controller;
 
+import dev.weir.broker.metadata.CommandCombiner;
 import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
@@ -27,6 +28,7 @@ public final class RemoteControllerGateway implements ControllerGateway, AutoClo
     static final int MAX_IN_FLIGHT_COMMANDS = 8_192;
 
     private final ControllerLocator locator;
+    private final CommandCombiner combiner = new CommandCombiner();
     private final ScheduledThreadPoolExecutor timer;
     private final AtomicInteger inFlight = new AtomicInteger();
     private final CopyOnWriteArrayList<BrokerHeartbeatSender> sessions =
@@ -42,6 +44,13 @@ public final class RemoteControllerGateway implements ControllerGateway, AutoClo
 
     @Override
     public CompletionStage<CommandOutcome> submit(ControllerCommand command, Duration timeout) {
+        // This node's ISR changes come in bursts. The commands of clients are already combined.
+        return command.sender().isPresent()
+                ? combiner.submit(command, timeout, this::send)
+                : send(command, timeout);
+    }
+
+    private CompletionStage<CommandOutcome> send(ControllerCommand command, Duration timeout) {
         if (inFlight.incrementAndGet() > MAX_IN_FLIGHT_COMMANDS) {
             inFlight.decrementAndGet();
             return CompletableFuture.completedStage(

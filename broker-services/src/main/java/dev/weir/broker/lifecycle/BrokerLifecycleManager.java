@@ -4,6 +4,7 @@ package dev.weir.broker.lifecycle;
 import dev.weir.broker.lifecycle.core.BrokerLifecycle;
 import dev.weir.broker.lifecycle.core.LifecycleEffect;
 import dev.weir.broker.lifecycle.core.LifecycleEvent;
+import dev.weir.broker.lifecycle.core.RecentWrites;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
 import dev.weir.mailbox.NamedThreadFactory;
@@ -25,6 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -64,6 +66,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
 
     private final BrokerLifecycle lifecycle;
     private final BrokerContext node;
+    private final RecentWrites recentWrites = new RecentWrites();
     private final ScheduledThreadPoolExecutor executor;
     private final CompletableFuture<Void> live = new CompletableFuture<>();
     private final CompletableFuture<Integer> leadersMoved = new CompletableFuture<>();
@@ -389,8 +392,19 @@ public final class BrokerLifecycleManager implements AutoCloseable {
                             node.stallMs().getAsLong(),
                             node.isClockUnreliable().getAsBoolean(),
                             node.eventLoopStallMs().getAsLong(),
-                            node.gcPressure().get()));
+                            node.gcPressure().get(),
+                            writtenPartitions()));
         }
+    }
+
+    private List<TopicIdPartition> writtenPartitions() {
+        long nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+        for (var partition : node.partitions().active()) {
+            if (partition instanceof LocalPartition open) {
+                recentWrites.sample(open.id(), open.log().logEndOffset(), nowMs);
+            }
+        }
+        return recentWrites.report(nowMs);
     }
 
     private SortedMap<TopicIdPartition, LogEnd> logEnds(SortedSet<TopicIdPartition> partitions) {

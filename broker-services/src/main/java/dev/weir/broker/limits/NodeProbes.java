@@ -45,7 +45,7 @@ public final class NodeProbes {
     private final Supplier<Optional<String>> quorumFailure;
     private volatile boolean areListenersOpen;
 
-    /// Cached, because the check visits every partition.
+    /// Cached, because the check visits every reassignment.
     private volatile @Nullable ReplicaCheck lastReplicaCheck;
 
     /// @param isStalled whether the event loops are blocked
@@ -105,13 +105,19 @@ public final class NodeProbes {
         if (image.brokers().broker(nodeId).filter(broker -> !broker.isFenced()).isEmpty()) {
             return Optional.of("the node is fenced");
         }
-        // A replica that a reassignment is adding does not count toward the replication factor yet.
+        var topics = image.topics();
         long outOfSync =
-                image.topics().all().stream()
-                        .flatMap(topic -> topic.partitions().stream())
-                        .filter(partition -> partition.originalReplicas().contains(nodeId))
-                        .filter(partition -> !partition.isr().contains(nodeId))
-                        .count();
+                topics.counts().replicas().of(nodeId) - topics.counts().inSync().of(nodeId);
+        // The totals count reassignments as complete, but here the original replicas matter.
+        for (var id : topics.reassigning()) {
+            var partition = topics.partition(id).orElseThrow();
+            if (partition.finalReplicas().contains(nodeId)) {
+                outOfSync--;
+            }
+            if (partition.originalReplicas().contains(nodeId) || partition.isr().contains(nodeId)) {
+                outOfSync++;
+            }
+        }
         return failIf(outOfSync > 0, outOfSync + " replica(s) of this node are not in sync");
     }
 

@@ -10,9 +10,12 @@ import com.google.protobuf.ByteString;
 
 import dev.weir.api.internal.v1.ControllerServiceGrpc;
 import dev.weir.api.internal.v1.SubmitRequest;
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.controller.core.GcPressure;
 import dev.weir.metadata.controller.core.Heartbeat;
 import dev.weir.metadata.image.ClusterImage;
 
@@ -256,6 +259,29 @@ class RemoteControllerGatewayTest {
                                     assertThat(rejected.rejection().code())
                                             .isEqualTo(CommandRejection.Code.UNSUPPORTED_VERSION));
         }
+    }
+
+    @Test
+    void everyHeartbeatHasTheWrittenPartitionsAlthoughOnlyChangesAreSent() {
+        var written = List.of(new TopicIdPartition(INCARNATION, 7));
+        setLeader(2);
+        try (var session = gateway.openSession(1, INCARNATION)) {
+            awaitDelivery(session, 2, 1, written);
+            awaitDelivery(session, 2, 2, written);
+            setLeader(3);
+            awaitDelivery(session, 3, 3, written);
+            awaitDelivery(session, 3, 4, List.of());
+        }
+    }
+
+    private void awaitDelivery(
+            BrokerSession session, int leader, long offset, List<TopicIdPartition> written) {
+        var heartbeat = new Heartbeat(offset, 0, false, 0, GcPressure.NORMAL, written);
+        await().until(
+                        () -> {
+                            session.heartbeat(heartbeat);
+                            return controller(leader).lastHeartbeat.equals(heartbeat);
+                        });
     }
 
     @Test

@@ -25,6 +25,7 @@ final class ScriptedController implements ControllerGateway {
     final List<ControllerCommand> commands = new CopyOnWriteArrayList<>();
     final AtomicInteger sessions = new AtomicInteger();
     final AtomicInteger heartbeats = new AtomicInteger();
+    volatile Heartbeat lastHeartbeat = Heartbeat.of(0, 0);
     volatile boolean isActive;
     volatile boolean isUnresponsive;
     volatile long delayMs;
@@ -53,6 +54,7 @@ final class ScriptedController implements ControllerGateway {
 
             @Override
             public void heartbeat(Heartbeat heartbeat) {
+                lastHeartbeat = heartbeat;
                 heartbeats.incrementAndGet();
             }
 

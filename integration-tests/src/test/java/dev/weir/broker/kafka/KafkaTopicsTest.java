@@ -6,6 +6,9 @@ import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.api.v1.GetMetadataRequest;
+import dev.weir.api.v1.ListTopicsRequest;
+import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.broker.TestCluster;
 
 import org.apache.kafka.clients.admin.Admin;
@@ -48,7 +51,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.IntStream;
 
 /// Tests topic and cluster administration with Kafka's admin client against a three-node cluster.
 class KafkaTopicsTest {
@@ -81,6 +86,37 @@ class KafkaTopicsTest {
         assertThat(created.replicationFactor("plain").get()).isEqualTo(3);
         assertThat(created.config("plain").get().get("cleanup.policy").value()).isEqualTo("delete");
         assertThat(described("plain").topicId()).isEqualTo(created.topicId("plain").get());
+    }
+
+    @Test
+    void topicsOfOneRequestAppearInOneMetadataBatch() throws Exception {
+        var topics =
+                IntStream.range(0, 5)
+                        .mapToObj(i -> new NewTopic("together-" + i, 1, (short) (i == 2 ? 9 : 1)))
+                        .toList();
+        var metadata = MetadataServiceGrpc.newBlockingStub(cluster.channel(1));
+        long first =
+                metadata.listTopics(ListTopicsRequest.getDefaultInstance()).getMetadataOffset();
+
+        var results = admin.createTopics(topics).values();
+
+        assertThatThrownBy(results.get("together-2")::get)
+                .hasCauseInstanceOf(InvalidReplicationFactorException.class);
+        results.get("together-4").get();
+        cluster.awaitMetadataSync();
+        long last = metadata.listTopics(ListTopicsRequest.getDefaultInstance()).getMetadataOffset();
+        var counts = new TreeSet<Long>();
+        for (long offset = first; offset <= last; offset++) {
+            var image =
+                    metadata.getMetadata(
+                                    GetMetadataRequest.newBuilder().setAtOffset(offset).build())
+                            .getImage();
+            counts.add(
+                    image.getTopicsList().stream()
+                            .filter(topic -> topic.getName().startsWith("together-"))
+                            .count());
+        }
+        assertThat(counts).containsExactly(0L, 4L);
     }
 
     @Test

@@ -2,9 +2,11 @@
 package dev.weir.metadata.codec;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 
 import dev.weir.metadata.MalformedMetadataException;
 import dev.weir.metadata.record.MetadataBatch;
+import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.v1.Batch;
 
 import java.io.IOException;
@@ -28,6 +30,12 @@ public final class MetadataBatchCodec {
         batch.records().forEach(record -> proto.addRecords(MetadataRecordCodec.encode(record)));
         batch.author().ifPresent(author -> proto.setAuthor(AuthorCodec.encode(author)));
         return proto.build().toByteArray();
+    }
+
+    /// Returns the number of bytes that a record adds to an uncompressed batch.
+    public static int sizeBytes(MetadataRecord record) {
+        return CodedOutputStream.computeMessageSize(
+                Batch.RECORDS_FIELD_NUMBER, MetadataRecordCodec.encode(record));
     }
 
     /// Compresses the records of an encoded batch. Only nodes that support

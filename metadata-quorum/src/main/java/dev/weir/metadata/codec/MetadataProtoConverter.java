@@ -192,7 +192,8 @@ public final class MetadataProtoConverter {
     }
 
     private static DeletionBoundary record(dev.weir.metadata.v1.DeletedRecords deleted) {
-        return new DeletionBoundary(deleted.getEndOffset(), deleted.getLeaderEpoch());
+        var boundary = new DeletionBoundary(deleted.getEndOffset(), deleted.getLeaderEpoch());
+        return boundary.equals(DeletionBoundary.NONE) ? DeletionBoundary.NONE : boundary;
     }
 
     static dev.weir.metadata.v1.PartitionChanged proto(PartitionChanged changed) {
@@ -229,9 +230,11 @@ public final class MetadataProtoConverter {
                         .replicationFactor(
                                 created.getReplicasCount() - created.getAddedReplicaCount())
                         .targetReplicas(
-                                created.getTargetReplicasList().stream()
-                                        .map(MetadataProtoConverter::node)
-                                        .toList())
+                                created.getTargetReplicasCount() == 0
+                                        ? List.of()
+                                        : created.getTargetReplicasList().stream()
+                                                .map(MetadataProtoConverter::node)
+                                                .toList())
                         .apply(change)
                         .deleted(record(created.getDeleted()))
                         .acknowledgedUncleanEpoch(created.getAcknowledgedUncleanEpoch())

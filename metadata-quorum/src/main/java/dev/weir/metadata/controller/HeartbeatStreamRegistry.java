@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller;
 
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.controller.core.ControllerEvent;
 import dev.weir.metadata.controller.core.Heartbeat;
 
@@ -67,7 +68,10 @@ final class HeartbeatStreamRegistry {
     /// the leader.
     void onBecameLeader() {
         isLeading = true;
-        open.forEach(session -> dispatch(session.openedEvent()));
+        for (var session : open) {
+            dispatch(session.openedEvent());
+            dispatch(new ControllerEvent.WritesReported(session.nodeId, session.writtenPartitions));
+        }
     }
 
     /// Stops forwarding events. The controller discards its streams when it loses leadership.
@@ -95,6 +99,9 @@ final class HeartbeatStreamRegistry {
         private final AtomicReference<@Nullable ControllerEvent> pendingHeartbeat =
                 new AtomicReference<>();
 
+        /// Kept in standby too, because a new controller fences its predecessor at once.
+        private volatile List<TopicIdPartition> writtenPartitions = List.of();
+
         private Session(int nodeId, UUID incarnation) {
             this.nodeId = nodeId;
             this.incarnation = incarnation;
@@ -108,6 +115,7 @@ final class HeartbeatStreamRegistry {
         /// timeouts afresh.
         @Override
         public void heartbeat(Heartbeat heartbeat) {
+            writtenPartitions = heartbeat.writtenPartitions();
             if (!isLeading) {
                 return;
             }

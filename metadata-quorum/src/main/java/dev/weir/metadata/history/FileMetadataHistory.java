@@ -41,6 +41,9 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
     /// retention.
     private static final int MAX_READ_ATTEMPTS = 5;
 
+    /// The approximate size of a partition with three replicas in an image file.
+    private static final long IMAGE_BYTES_PER_PARTITION = 90;
+
     private final Path directory;
     private final HistoryRetention limits;
     private final LongSupplier wallClockMs;
@@ -161,7 +164,8 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         var nowMs = wallClockMs.getAsLong();
         activeFile().append(index, term, nowMs, batch);
         latestOffset = index;
-        var isFull = activeFile().endBytes() >= limits.segmentBytes();
+        long imageBytes = after.topics().partitionCount() * IMAGE_BYTES_PER_PARTITION;
+        var isFull = activeFile().endBytes() >= limits.segmentBytes(imageBytes);
         var isOld = nowMs - segments.getLast().createdMs() >= limits.segmentMs();
         if (isFull || isOld) {
             activeFile().flush();

@@ -28,7 +28,11 @@ public record HistoryRetention(long retentionMs, long retentionBytes) {
         return Math.max(1, retentionMs / TARGET_SEGMENT_COUNT);
     }
 
-    long segmentBytes() {
-        return Math.max(1, Math.min(MAX_SEGMENT_BYTES, retentionBytes / TARGET_SEGMENT_COUNT));
+    /// Returns the size of the batches at which a segment ends. Each segment starts with a whole
+    /// image, so the segments of a large cluster are longer. Otherwise writing images would cost
+    /// far more than the changes between them.
+    long segmentBytes(long imageBytes) {
+        long usualBytes = Math.clamp(retentionBytes / TARGET_SEGMENT_COUNT, 1, MAX_SEGMENT_BYTES);
+        return Math.max(usualBytes, Math.min(imageBytes, retentionBytes / 2));
     }
 }

@@ -53,9 +53,12 @@ public record BrokersImage(
     /// Returns the brokers that can receive new replicas, sorted by node id: those that have a
     /// working log directory and are not leaving the cluster. Fenced brokers are included.
     public List<BrokerState> assignable() {
-        return all().stream()
-                .filter(BrokerState::hasUsableDirectory)
-                .filter(broker -> !membership(broker.nodeId()).isLeaving())
-                .toList();
+        return all().stream().filter(broker -> isAssignable(broker.nodeId())).toList();
+    }
+
+    /// Returns whether a node is among the [#assignable] brokers.
+    public boolean isAssignable(int nodeId) {
+        var broker = byId.get(nodeId);
+        return broker != null && broker.hasUsableDirectory() && !membership(nodeId).isLeaving();
     }
 }

@@ -118,6 +118,12 @@ public record ClusterImage(
                 offset, activation, features, topics, brokers, other, security, nextProducerId);
     }
 
+    /// Returns this image with other topics.
+    public ClusterImage withTopics(TopicsImage other) {
+        return new ClusterImage(
+                offset, activation, features, other, brokers, configs, security, nextProducerId);
+    }
+
     private Optional<SkipReason> fence(MetadataBatch batch, long term) {
         if (batch.records().getFirst() instanceof ControllerActivated(var decidedIn, var id, _)) {
             if (decidedIn != term) {

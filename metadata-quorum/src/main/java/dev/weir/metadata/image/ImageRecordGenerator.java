@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.image;
 
+import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerShutdownStarted;
 import dev.weir.metadata.record.BrokerUnfenced;
@@ -14,6 +15,8 @@ import dev.weir.metadata.record.TopicCreated;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /// Converts a [ClusterImage] to the metadata records that rebuild it from an empty image, for
 /// writing snapshots.
@@ -25,7 +28,8 @@ final class ImageRecordGenerator {
 
     private ImageRecordGenerator() {}
 
-    static List<MetadataRecord> toRecords(ClusterImage image) {
+    /// Generates the records of a topic only when the stream reaches it.
+    static Stream<MetadataRecord> toRecords(ClusterImage image) {
         var records = new ArrayList<MetadataRecord>();
         image.features()
                 .forEach((feature, level) -> records.add(new FeatureLevelSet(feature, level)));
@@ -33,16 +37,19 @@ final class ImageRecordGenerator {
                 .sorted(Comparator.comparingLong(b -> b.registration().registrationNumber()))
                 .forEach(broker -> addBroker(broker, records));
         records.addAll(image.brokers().memberships().values());
-        image.topics().all().forEach(topic -> addTopic(topic, records));
-        image.configs()
-                .byScope()
-                .forEach(
-                        (scope, values) ->
-                                values.forEach(
-                                        (key, value) ->
-                                                records.add(new ConfigSet(scope, key, value))));
-        records.addAll(image.security().toRecords());
-        return records;
+        var topics = image.topics().all().stream().flatMap(ImageRecordGenerator::topicRecords);
+        var configs =
+                image.configs().byScope().entrySet().stream()
+                        .flatMap(entry -> configRecords(entry.getKey(), entry.getValue()));
+        return Stream.concat(
+                Stream.concat(records.stream(), topics),
+                Stream.concat(configs, image.security().toRecords().stream()));
+    }
+
+    private static Stream<MetadataRecord> configRecords(
+            ConfigScope scope, Map<String, String> values) {
+        return values.entrySet().stream()
+                .map(entry -> new ConfigSet(scope, entry.getKey(), entry.getValue()));
     }
 
     private static void addBroker(BrokerState broker, List<MetadataRecord> records) {
@@ -59,12 +66,13 @@ final class ImageRecordGenerator {
         }
     }
 
-    private static void addTopic(TopicImage topic, List<MetadataRecord> records) {
+    private static Stream<MetadataRecord> topicRecords(TopicImage topic) {
+        var records = new ArrayList<MetadataRecord>();
         records.add(new TopicCreated(topic.topicId(), topic.name(), topic.owner()));
-        for (var partition = 0; partition < topic.partitions().size(); partition++) {
-            records.add(
-                    new PartitionCreated(
-                            topic.topicId(), partition, topic.partitions().get(partition)));
+        int partition = 0;
+        for (var state : topic.partitions()) {
+            records.add(new PartitionCreated(topic.topicId(), partition++, state));
         }
+        return records.stream();
     }
 }

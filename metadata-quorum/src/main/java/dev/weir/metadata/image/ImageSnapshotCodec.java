@@ -19,6 +19,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.Iterator;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 
@@ -45,27 +47,15 @@ public final class ImageSnapshotCodec {
     ///
     /// @throws IOException if writing fails
     public static void write(ClusterImage image, OutputStream out) throws IOException {
-        var writer = new FrameWriter(out);
-        writer.writeFrame(SnapshotFrame.newBuilder().setHeader(header(image)).build());
-        var chunk = SnapshotChunk.newBuilder();
-        var chunkBytes = 0;
-        var recordCount = 0L;
-        for (var record : ImageRecordGenerator.toRecords(image)) {
-            var envelope = MetadataRecordCodec.encode(record);
-            chunk.addRecords(envelope);
-            recordCount++;
-            chunkBytes += CodedOutputStream.computeMessageSizeNoTag(envelope);
-            if (chunkBytes >= CHUNK_BYTES) {
-                writer.writeFrame(SnapshotFrame.newBuilder().setChunk(chunk).build());
-                chunk.clear();
-                chunkBytes = 0;
-            }
+        for (var frames = frames(image); frames.hasNext(); ) {
+            out.write(frames.next());
         }
-        if (chunkBytes > 0) {
-            writer.writeFrame(SnapshotFrame.newBuilder().setChunk(chunk).build());
-        }
-        var end = SnapshotEnd.newBuilder().setRecordCount(recordCount).setCrc(writer.crc());
-        writer.writeFrame(SnapshotFrame.newBuilder().setEnd(end).build());
+    }
+
+    /// Returns the bytes of [#write], one frame with its length at a time. Each frame is encoded
+    /// when it is requested, so a large image needs no buffer of its size.
+    public static Iterator<byte[]> frames(ClusterImage image) {
+        return new FrameEncoder(image);
     }
 
     /// Reads a snapshot, up to and including its end frame. Does not close `in`.
@@ -186,27 +176,63 @@ public final class ImageSnapshotCodec {
                 header.getNextProducerId());
     }
 
-    /// Writes frames and maintains the CRC of all bytes written.
-    private static final class FrameWriter {
-
-        private final OutputStream out;
+    /// Encodes the frames of one image and maintains the CRC of all their bytes.
+    private static final class FrameEncoder implements Iterator<byte[]> {
+        private final ClusterImage image;
+        private final Iterator<MetadataRecord> records;
         private final CRC32C crc = new CRC32C();
+        private long recordCount;
+        private boolean isStarted;
+        private boolean isEnded;
 
-        FrameWriter(OutputStream out) {
-            this.out = out;
+        FrameEncoder(ClusterImage image) {
+            this.image = image;
+            records = ImageRecordGenerator.toRecords(image).iterator();
         }
 
-        void writeFrame(SnapshotFrame frame) throws IOException {
-            var bytes = frame.toByteArray();
-            var length = ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array();
-            out.write(length);
-            out.write(bytes);
-            crc.update(length);
+        @Override
+        public boolean hasNext() {
+            return !isEnded;
+        }
+
+        @Override
+        public byte[] next() {
+            if (isEnded) {
+                throw new NoSuchElementException("the snapshot has ended");
+            }
+            var frame = SnapshotFrame.newBuilder();
+            if (!isStarted) {
+                frame.setHeader(header(image));
+                isStarted = true;
+            } else if (records.hasNext()) {
+                frame.setChunk(nextChunk());
+            } else {
+                frame.setEnd(
+                        SnapshotEnd.newBuilder()
+                                .setRecordCount(recordCount)
+                                .setCrc((int) crc.getValue()));
+                isEnded = true;
+            }
+            var body = frame.build().toByteArray();
+            var bytes =
+                    ByteBuffer.allocate(Integer.BYTES + body.length)
+                            .putInt(body.length)
+                            .put(body)
+                            .array();
             crc.update(bytes);
+            return bytes;
         }
 
-        int crc() {
-            return (int) crc.getValue();
+        private SnapshotChunk.Builder nextChunk() {
+            var chunk = SnapshotChunk.newBuilder();
+            int chunkBytes = 0;
+            while (chunkBytes < CHUNK_BYTES && records.hasNext()) {
+                var envelope = MetadataRecordCodec.encode(records.next());
+                chunk.addRecords(envelope);
+                recordCount++;
+                chunkBytes += CodedOutputStream.computeMessageSizeNoTag(envelope);
+            }
+            return chunk;
         }
     }
 

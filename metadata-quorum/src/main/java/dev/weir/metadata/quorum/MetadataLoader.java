@@ -25,16 +25,19 @@ import java.io.OutputStream;
 final class MetadataLoader implements MetadataLogListener {
 
     private final FileMetadataHistory history;
+    private final RecentBatches recent;
     private final Ballast ballast;
     private final ImagePublisher publisher;
     private final ControllerEventLoop controller;
 
     MetadataLoader(
             FileMetadataHistory history,
+            RecentBatches recent,
             Ballast ballast,
             ImagePublisher publisher,
             ControllerEventLoop controller) {
         this.history = history;
+        this.recent = recent;
         this.ballast = ballast;
         this.publisher = publisher;
         this.controller = controller;
@@ -48,6 +51,7 @@ final class MetadataLoader implements MetadataLogListener {
                 switch (result) {
                     case ApplyResult.Applied applied -> {
                         ballast.run(() -> history.append(index, term, bytes, applied.image()));
+                        recent.add(publisher.image(), index, term, bytes);
                         publisher.publish(applied.image(), applied.delta());
                         yield ApplyStatus.APPLIED;
                     }

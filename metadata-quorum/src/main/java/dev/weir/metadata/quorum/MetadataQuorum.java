@@ -55,6 +55,7 @@ public final class MetadataQuorum implements AutoCloseable {
     private final MetadataDirectory directory;
     private final FileMetadataHistory history;
     private final ImagePublisher publisher = new ImagePublisher();
+    private final RecentBatches recentBatches = new RecentBatches();
     private final ControllerEventLoop controller;
     private final VoterAdmissionGate gate;
     private final RatisMetadataLog log;
@@ -114,7 +115,12 @@ public final class MetadataQuorum implements AutoCloseable {
                     RatisMetadataLog.start(
                             config,
                             directory,
-                            new MetadataLoader(history, directory.ballast(), publisher, controller),
+                            new MetadataLoader(
+                                    history,
+                                    recentBatches,
+                                    directory.ballast(),
+                                    publisher,
+                                    controller),
                             gate,
                             halt);
         } catch (RuntimeException e) {
@@ -498,6 +504,11 @@ public final class MetadataQuorum implements AutoCloseable {
     /// the voter is removed.
     public SortedMap<Integer, String> divergences() {
         return gate.divergences();
+    }
+
+    /// Returns the latest applied batches.
+    public RecentBatches recentBatches() {
+        return recentBatches;
     }
 
     /// Returns the metadata history.

@@ -28,6 +28,9 @@ public record MetadataBatch(
     /// entry.
     public static final int MAX_BYTES = 512 * 1024;
 
+    /// Records of this total size fit a batch together with its header and author.
+    public static final int MAX_RECORDS_BYTES = MAX_BYTES - 32 * 1024;
+
     /// The maximum size of the records of a compressed batch after decompression, inclusive.
     public static final int MAX_UNCOMPRESSED_BYTES = 16 << 20;
 

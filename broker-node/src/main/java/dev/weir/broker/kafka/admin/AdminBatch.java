@@ -3,6 +3,7 @@ package dev.weir.broker.kafka.admin;
 
 import dev.weir.broker.kafka.AsyncResultCollector;
 import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.metadata.CommandCombiner;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 
@@ -20,7 +21,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /// Executes the parts of a Kafka admin request, such as the topics in CreateTopics, concurrently.
-/// Each part succeeds or fails independently.
+/// Each part succeeds or fails independently, and their changes share metadata batches.
 ///
 /// @param <P> a part of the request
 /// @param <R> a part of the response
@@ -63,10 +64,15 @@ record AdminBatch<P, R>(
         call.runBlocking(
                 () -> {
                     var _ =
-                            AsyncResultCollector.<P, R>collect(call, parts, this::start)
+                            startAll(call, parts)
                                     .thenAccept(next)
                                     .exceptionally(failure -> onInternalError(call, failure));
                 });
+    }
+
+    private CompletableFuture<List<R>> startAll(KafkaCall call, Iterable<? extends P> parts) {
+        return CommandCombiner.together(
+                () -> AsyncResultCollector.<P, R>collect(call, parts, this::start));
     }
 
     private static @Nullable Void onInternalError(KafkaCall call, Throwable failure) {

@@ -8,6 +8,7 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.Failures;
 import dev.weir.broker.kafka.KafkaCall;
+import dev.weir.broker.metadata.CommandCombiner;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.TopicNameValidator;
@@ -62,9 +63,7 @@ public record AutoTopicCreator(TopicAdminService topics, boolean isEnabled) {
                     var caller = call.caller().withDeadline(StreamTimer.nowMs() + TIMEOUT_MS);
                     Set<String> denied = ConcurrentHashMap.newKeySet();
                     var created =
-                            missing.stream()
-                                    .map(name -> create(name, caller, denied))
-                                    .toArray(CompletableFuture<?>[]::new);
+                            CommandCombiner.together(() -> createAll(missing, caller, denied));
                     var _ = CompletableFuture.allOf(created).thenRun(() -> callback.accept(denied));
                 });
     }
@@ -77,6 +76,13 @@ public record AutoTopicCreator(TopicAdminService topics, boolean isEnabled) {
                 .distinct()
                 .limit(MAX_TOPICS_PER_REQUEST)
                 .toList();
+    }
+
+    private CompletableFuture<?>[] createAll(
+            List<String> names, RequestContext caller, Set<String> denied) {
+        return names.stream()
+                .map(name -> create(name, caller, denied))
+                .toArray(CompletableFuture<?>[]::new);
     }
 
     private CompletableFuture<?> create(String name, RequestContext caller, Set<String> denied) {

@@ -3,10 +3,7 @@ package dev.weir.broker.lifecycle.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
-import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.PartitionState;
-
-import org.jspecify.annotations.Nullable;
 
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -20,8 +17,7 @@ import java.util.TreeSet;
 final class LogEndReporter {
 
     private final int nodeId;
-    private final TreeSet<TopicIdPartition> partitions = new TreeSet<>();
-    private ClusterImage lastImage = ClusterImage.EMPTY;
+    private TreeSet<TopicIdPartition> partitions = new TreeSet<>();
     private long lastActivationId = -1;
     private long nextReportMs;
     private boolean isReporting;
@@ -32,36 +28,18 @@ final class LogEndReporter {
 
     /// Updates the set of partitions to report from a newly applied image.
     void onImageApplied(ClusterImage image) {
-        boolean grew = false;
-        for (var topic : image.topics().all()) {
-            var before = lastImage.topics().topic(topic.topicId()).orElse(null);
-            grew |= updateTopic(topic, before);
+        var needed = new TreeSet<TopicIdPartition>();
+        for (var id : image.topics().degraded()) {
+            if (image.topics().partition(id).orElseThrow().needsLogEnd(nodeId)) {
+                needed.add(id);
+            }
         }
-        partitions.removeIf(partition -> image.topics().topic(partition.topicId()).isEmpty());
+        boolean grew = !partitions.containsAll(needed);
+        partitions = needed;
         if (grew || image.activation().activationId() != lastActivationId) {
             lastActivationId = image.activation().activationId();
             nextReportMs = 0;
         }
-        lastImage = image;
-    }
-
-    /// Returns whether partitions were added. Images share unchanged topics, so a cheap identity
-    /// comparison suffices.
-    @SuppressWarnings("ReferenceEquality")
-    private boolean updateTopic(TopicImage topic, @Nullable TopicImage before) {
-        if (topic == before) {
-            return false;
-        }
-        boolean grew = false;
-        for (int index = 0; index < topic.partitions().size(); index++) {
-            var partition = new TopicIdPartition(topic.topicId(), index);
-            if (topic.partitions().get(index).needsLogEnd(nodeId)) {
-                grew |= partitions.add(partition);
-            } else {
-                partitions.remove(partition);
-            }
-        }
-        return grew;
     }
 
     /// Returns whether no report is pending or in flight.

@@ -3,7 +3,9 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.codec.MetadataBatchCodec;
+import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.CommandOutcome.NotController;
 import dev.weir.metadata.controller.core.CommandOutcome.Rejected;
 import dev.weir.metadata.controller.core.CommandOutcome.Unknown;
@@ -26,6 +28,8 @@ import dev.weir.metadata.controller.core.ControllerEvent.Tick;
 import dev.weir.metadata.image.ApplyResult.Applied;
 import dev.weir.metadata.image.ApplyResult.Skipped;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.record.ConfigRemoved;
+import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataChangeAuthor;
@@ -33,9 +37,11 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.ProducerIdsAllocated;
+import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
+import dev.weir.metadata.record.TopicDeleted;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -91,9 +97,9 @@ public final class ActiveController {
     private static final CommandOutcome LEADERSHIP_LOST =
             new Unknown("the controller lost leadership while the change was being committed");
 
-    /// The number of proposals in flight from which changes of ISRs and of topics wait, and then
-    /// share a batch. Both come in bursts, such as after the restart of a node, and each batch is
-    /// work for all nodes.
+    /// The number of proposals in flight from which single ISR changes wait, and then share a
+    /// batch. They come in bursts from many leaders, and nodes of earlier versions do not combine
+    /// them.
     static final int MAX_PROPOSALS_BEFORE_SHARING = 16;
 
     /// Leaves a margin, because voters compress a batch again for observers, and their version of
@@ -110,6 +116,7 @@ public final class ActiveController {
     private final FaultyReplicaTracker faults = new FaultyReplicaTracker();
     private final UnconfirmedLeaders unconfirmedLeaders = new UnconfirmedLeaders();
     private final PreferredLeaderBalancer balancer = new PreferredLeaderBalancer();
+    private final ReconciliationScheduler reconciliation = new ReconciliationScheduler();
     private final ArrayDeque<CommandReceived> waiting = new ArrayDeque<>();
 
     private Phase phase = new Phase.Standby();
@@ -156,10 +163,17 @@ public final class ActiveController {
             }
             case HeartbeatReceived heartbeat -> {
                 guard.onHeartbeat(heartbeat.nodeId(), heartbeat.incarnation());
+                changedPartitions.addAll(
+                        reconciliation.onReport(
+                                heartbeat.nodeId(),
+                                heartbeat.heartbeat().writtenPartitions(),
+                                nowMs));
                 isMaintenanceDue |=
                         sessions.onHeartbeat(heartbeat, latestImage().brokers(), nowMs)
                                 || unconfirmedLeaders.hasPending();
             }
+            case ControllerEvent.WritesReported(var nodeId, var partitions) ->
+                    changedPartitions.addAll(reconciliation.onReport(nodeId, partitions, nowMs));
             case StreamClosed(var nodeId, var incarnation) ->
                     sessions.onStreamClosed(nodeId, incarnation, latestImage().brokers(), nowMs)
                             .filter(_ -> !(phase instanceof Phase.Standby))
@@ -175,7 +189,7 @@ public final class ActiveController {
             case Tick _ -> tick(nowMs, effects);
         }
         checkForRollback(nowMs, effects);
-        runMaintenance(effects);
+        runMaintenance(nowMs, effects);
         return effects;
     }
 
@@ -223,6 +237,7 @@ public final class ActiveController {
         sessions.clear();
         logEnds.clear();
         faults.clear();
+        reconciliation.clear();
         changedPartitions.clear();
     }
 
@@ -268,6 +283,7 @@ public final class ActiveController {
         var ended = sessions.tick(latestImage().brokers(), latestImage().topics(), nowMs);
         effects.addAll(ended);
         isMaintenanceDue |= !ended.isEmpty();
+        reconciliation.expireReports(nowMs);
         guard.tick(latestImage().brokers(), sessions.liveBrokers(latestImage().brokers()));
         if (phase instanceof Phase.Waiting(var term, var untilMs) && nowMs >= untilMs) {
             activate(term, effects);
@@ -309,6 +325,7 @@ public final class ActiveController {
                 phase = new Phase.Active(term, new PendingProposals(image, settings));
                 effects.add(new Activated(term, entry.batch().activationId()));
                 unconfirmedLeaders.start(image);
+                reconciliation.onActivated();
                 balancer.start(nowMs);
                 rollbacks.onActivated(nowMs);
                 effects.addAll(sessions.probeUnknown(image.brokers(), nowMs));
@@ -330,7 +347,7 @@ public final class ActiveController {
                     backOffActivation(term, "a proposal was skipped: " + reason, nowMs, effects);
             case Skipped _ -> {}
             case Applied _ when isOurs -> {
-                pending.onApplied(entry.batch().seq())
+                pending.onApplied(entry.batch().seq(), applied)
                         .forEach(
                                 reply ->
                                         effects.add(
@@ -432,8 +449,7 @@ public final class ActiveController {
             if (next instanceof AlterPartition
                     && pending.inFlightCount() == MAX_PROPOSALS_BEFORE_SHARING - 1) {
                 decideWaitingIsrChanges(term, pending, effects);
-            } else if (TopicChangeBatch.isShareable(next)) {
-                decideWaitingTopicChanges(term, pending, effects);
+
             } else {
                 decide(waiting.remove(), term, pending, effects);
             }
@@ -458,35 +474,9 @@ public final class ActiveController {
     }
 
     private boolean hasCapacityFor(CommandReceived received, PendingProposals pending) {
-        var command = received.command();
-        boolean canShareBatch =
-                command instanceof AlterPartition || TopicChangeBatch.isShareable(command);
+        boolean canShareBatch = received.command() instanceof AlterPartition;
         return mayPropose(pending)
                 && !(canShareBatch && pending.inFlightCount() >= MAX_PROPOSALS_BEFORE_SHARING);
-    }
-
-    /// Proposes the topic changes at the head of the queue as one batch.
-    private void decideWaitingTopicChanges(
-            long term, PendingProposals pending, List<ControllerEffect> effects) {
-        var first = waiting.element().command();
-        var batch = new TopicChangeBatch(first, pending, context(pending));
-        while (!waiting.isEmpty() && batch.tryAdd(waiting.element())) {
-            waiting.remove();
-        }
-        if (batch.commandCount() == 0) {
-            // The first command alone is too large for a batch.
-            decide(waiting.remove(), term, pending, effects);
-        } else if (!batch.records().isEmpty()) {
-            propose(
-                    batch.records(),
-                    first.requestedBy(),
-                    batch.proposers(),
-                    term,
-                    pending,
-                    effects);
-            markChanged(batch.records());
-        }
-        batch.otherReplies().forEach(reply -> reply(reply.commandId(), reply, pending, effects));
     }
 
     /// Proposes the ISR changes at the head of the queue as one batch. They are all decided on the
@@ -647,8 +637,14 @@ public final class ActiveController {
                                 new TopicIdPartition(created.topicId(), created.partition()));
                 case TopicCreated created ->
                         isMaintenanceDue |= TopicNameValidator.isInternal(created.name());
-                case SecurityRecord _, ProducerIdsAllocated _ -> {
-                    // These affect no partition.
+                case TopicDeleted _ ->
+                        isMaintenanceDue |= !latestImage().topics().reassigning().isEmpty();
+                case ConfigSet(var scope, var key, _) ->
+                        isMaintenanceDue |= mayAffectPartitions(scope, key);
+                case ConfigRemoved(var scope, var key) ->
+                        isMaintenanceDue |= mayAffectPartitions(scope, key);
+                case SecurityRecord _, ProducerIdsAllocated _, RecordsDeleted _ -> {
+                    // These affect no leader or ISR.
                 }
                 default -> isMaintenanceDue = true;
             }
@@ -656,11 +652,19 @@ public final class ActiveController {
         isMaintenanceDue |= unconfirmedLeaders.hasPending();
     }
 
+    private static boolean mayAffectPartitions(ConfigScope scope, String key) {
+        return scope instanceof ConfigScope.Cluster
+                || scope instanceof ConfigScope.Broker
+                || key.equals(ConfigKeys.MIN_INSYNC_REPLICAS.name());
+    }
+
     /// Proposes the controller's own changes, such as fencing, elections and reassignment steps,
     /// while any are due and the limits on proposals allow.
-    private void runMaintenance(List<ControllerEffect> effects) {
-        while ((isMaintenanceDue || !changedPartitions.isEmpty())
-                && phase instanceof Phase.Active(var term, var pending)
+    private void runMaintenance(long nowMs, List<ControllerEffect> effects) {
+        while (phase instanceof Phase.Active(var term, var pending)
+                && (isMaintenanceDue
+                        || !changedPartitions.isEmpty()
+                        || reconciliation.isBatchDue(pending, nowMs))
                 && mayPropose(pending)) {
             var context = context(pending);
             List<MetadataRecord> records =
@@ -669,12 +673,18 @@ public final class ActiveController {
                                     context,
                                     sessions.expiredBrokers(context.image().brokers()),
                                     unconfirmedLeaders.confirmedPartitions(
-                                            context.image(), sessions))
+                                            context.image(), sessions),
+                                    (after, max) -> reconciliation.start(after, max, nowMs))
                             : ControllerMaintenance.reconcilePartitions(context, changedPartitions);
             changedPartitions.clear();
             if (records.isEmpty()) {
-                // Reassignments advance only when all leaders and ISRs match the live brokers.
                 isMaintenanceDue = false;
+                if (reconciliation.isBatchDue(pending, nowMs)) {
+                    records = reconciliation.nextBatch(context);
+                }
+            }
+            // Reassignments advance only when all leaders and ISRs match the live brokers.
+            if (records.isEmpty() && reconciliation.isComplete()) {
                 records = ReassignmentScheduler.nextBatch(context);
             }
             if (records.isEmpty()) {
@@ -682,6 +692,7 @@ public final class ActiveController {
             }
             propose(records, List.of(), term, pending, effects);
             markChanged(records);
+            reconciliation.onProposed(pending.lastSeq());
         }
     }
 

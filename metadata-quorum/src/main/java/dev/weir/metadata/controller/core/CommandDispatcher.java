@@ -3,6 +3,8 @@ package dev.weir.metadata.controller.core;
 
 import dev.weir.metadata.record.MetadataChangeAuthor;
 
+import java.util.Optional;
+
 /// Routes each controller command to the class that handles it. Deterministic and free of side
 /// effects.
 final class CommandDispatcher {
@@ -10,7 +12,11 @@ final class CommandDispatcher {
     private CommandDispatcher() {}
 
     static ControllerDecision decide(ControllerCommand command, DecisionContext context) {
-        return TopicConfigShareValidator.validate(route(command, context), context);
+        var decision = route(command, context);
+        // Each part of a combined command has been validated by itself.
+        return command.withoutAuthor() instanceof ControllerCommand.Combined
+                ? decision
+                : TopicConfigShareValidator.validate(decision, context);
     }
 
     private static ControllerDecision route(ControllerCommand command, DecisionContext context) {
@@ -20,7 +26,11 @@ final class CommandDispatcher {
             case ControllerCommand.Attributed(ControllerCommand.AlterConfigs alter, var by) ->
                     AlterConfigsDecider.decide(
                             alter, by.kind() == MetadataChangeAuthor.Kind.SUPER_USER, context);
+            case ControllerCommand.Attributed(ControllerCommand.Combined(var parts), var by) ->
+                    CombinedCommandDecider.decide(parts, Optional.of(by), context);
             case ControllerCommand.Attributed(var inner, _) -> route(inner, context);
+            case ControllerCommand.Combined(var parts) ->
+                    CombinedCommandDecider.decide(parts, Optional.empty(), context);
             case ControllerCommand.CreateTopic create -> CreateTopicDecider.decide(create, context);
             case ControllerCommand.DeleteTopic delete -> DeleteTopicDecider.decide(delete, context);
             case ControllerCommand.AlterTopic alter -> AlterTopicDecider.decide(alter, context);

@@ -80,6 +80,15 @@ public sealed interface CommandResult {
     /// @param rejections in the order of the items; empty for an item that is now in effect
     record ItemResults(List<Optional<CommandRejection>> rejections) implements CommandResult {}
 
+    /// The result of a [ControllerCommand.Combined].
+    ///
+    /// @param results the results of the first parts, in order; at least one. The remaining parts
+    ///   had no effect, and the caller sends them again.
+    record PartResults(List<CommandResult> results) implements CommandResult {}
+
+    /// Takes the place of a rejected part's result in [PartResults].
+    record PartRejected(CommandRejection rejection) implements CommandResult {}
+
     /// The result of deleting ACLs.
     ///
     /// @param hasMore whether further ACLs match, for which the caller must repeat the command

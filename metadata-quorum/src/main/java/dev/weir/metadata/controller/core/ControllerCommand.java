@@ -61,6 +61,7 @@ public sealed interface ControllerCommand {
             case SecurityCommand.AlterUsers(var changes) ->
                     changes.stream().allMatch(UserChange::isIdempotent);
             case Attributed(var command, _) -> command.isIdempotent();
+            case Combined(var parts) -> parts.stream().allMatch(ControllerCommand::isIdempotent);
             case DeleteTopic _,
                     RegisterBroker _,
                     UnregisterBroker _,
@@ -89,11 +90,46 @@ public sealed interface ControllerCommand {
         }
     }
 
+    /// Executes as many commands as fit one metadata batch, in order. Each is decided on the result
+    /// of those before it, and is accepted or rejected by itself. The result is
+    /// [CommandResult.PartResults].
+    ///
+    /// If the first part alone exceeds a batch, this command is rejected with `LIMIT_EXCEEDED`.
+    ///
+    /// @param parts 1 to [#MAX_PARTS] commands of one [CombinableKind] and one [#sender], without
+    ///   authors
+    record Combined(List<ControllerCommand> parts) implements ControllerCommand {
+        /// The maximum number of parts.
+        public static final int MAX_PARTS = 2_000;
+
+        /// Validates the parts, which may come from another node.
+        public Combined {
+            parts = List.copyOf(parts);
+            if (parts.isEmpty() || parts.size() > MAX_PARTS) {
+                throw new IllegalArgumentException(
+                        "a combined command needs 1 to %d parts, but has %d"
+                                .formatted(MAX_PARTS, parts.size()));
+            }
+            var kind = CombinableKind.of(parts.getFirst());
+            var sender = parts.getFirst().sender();
+            for (var part : parts) {
+                if (kind.isEmpty()
+                        || !CombinableKind.of(part).equals(kind)
+                        || !part.sender().equals(sender)) {
+                    throw new IllegalArgumentException(
+                            "the parts of a combined command must have one combinable kind and one"
+                                + " sender");
+                }
+            }
+        }
+    }
+
     /// Returns the node that reports its own state with this command, and is therefore the only one
     /// that may send it. Empty for commands that any node may send, such as those of clients.
     default Optional<Integer> sender() {
         return switch (this) {
             case Attributed(var command, _) -> command.sender();
+            case Combined(var parts) -> parts.getFirst().sender();
             case RegisterBroker command -> Optional.of(command.nodeId());
             case StartShutdown command -> Optional.of(command.nodeId());
             case AllocateProducerIds command -> Optional.of(command.nodeId());
@@ -126,6 +162,16 @@ public sealed interface ControllerCommand {
     /// Returns the author of the command, or empty if a node issued it on its own behalf.
     default Optional<MetadataChangeAuthor> requestedBy() {
         return this instanceof Attributed(_, var author) ? Optional.of(author) : Optional.empty();
+    }
+
+    /// Returns this command with an author, if there is one.
+    default ControllerCommand withAuthor(Optional<MetadataChangeAuthor> author) {
+        return author.isPresent() ? new Attributed(this, author.get()) : this;
+    }
+
+    /// Returns this command without its author.
+    default ControllerCommand withoutAuthor() {
+        return this instanceof Attributed(var command, _) ? command : this;
     }
 
     /// Creates a topic. The result is [CommandResult.TopicCreatedOrAltered].
@@ -479,6 +525,9 @@ public sealed interface ControllerCommand {
             SortedSet<TopicIdPartition> partitions, ElectionKind kind, OptionalInt salvagedNode)
             implements ControllerCommand {
 
+        /// The maximum number of partitions that one command changes.
+        public static final int MAX_PARTITIONS = 4_000;
+
         /// Creates an election in which the controller chooses the leader.
         public ElectLeaders(SortedSet<TopicIdPartition> partitions, ElectionKind kind) {
             this(partitions, kind, OptionalInt.empty());
@@ -578,7 +627,7 @@ public sealed interface ControllerCommand {
     /// succeed are committed in one batch. The limits on the number of items keep that batch within
     /// its maximum size even with the longest names.
     sealed interface SecurityCommand extends ControllerCommand {
-        /// The maximum number of ACLs that one command creates or deletes.
+        /// The maximum number of ACLs that one command creates.
         int MAX_ACLS = 250;
 
         /// The maximum number of users, quota entities or filters in one command.

@@ -2,6 +2,7 @@
 package dev.weir.metadata.controller.core;
 
 import dev.weir.common.TimelinePosition;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataBatch;
@@ -67,6 +68,10 @@ public sealed interface ControllerEvent {
 
     /// A heartbeat arrived on an open stream.
     record HeartbeatReceived(int nodeId, UUID incarnation, Heartbeat heartbeat)
+            implements ControllerEvent {}
+
+    /// Repeats [Heartbeat#writtenPartitions] of a heartbeat that arrived before [BecameLeader].
+    record WritesReported(int nodeId, List<TopicIdPartition> partitions)
             implements ControllerEvent {}
 
     /// A heartbeat stream has closed, for any reason.

@@ -25,6 +25,12 @@ final class ControllerMaintenance {
     /// one batch; otherwise [ActiveController] divides them.
     static final int MAX_RECORDS = 4_000;
 
+    /// Chooses the changes of leaders and ISRs that share a batch with the changes of brokers.
+    interface Reconciler {
+        /// Returns at most `max` records.
+        List<MetadataRecord> reconcile(DecisionContext context, int max);
+    }
+
     private ControllerMaintenance() {}
 
     /// Returns the next batch of maintenance records, or an empty list if no work remains.
@@ -39,7 +45,8 @@ final class ControllerMaintenance {
     static List<MetadataRecord> nextBatch(
             DecisionContext context,
             SortedSet<Integer> expired,
-            SortedSet<TopicIdPartition> confirmed) {
+            SortedSet<TopicIdPartition> confirmed,
+            Reconciler reconciler) {
         var records = new ArrayList<MetadataRecord>();
         if (!context.image().features().containsKey(FeatureLevelSet.WEIR_VERSION)) {
             records.add(
@@ -63,8 +70,8 @@ final class ControllerMaintenance {
             }
         }
         var after = context.with(context.image().with(records));
-        records.addAll(reconcilePartitions(after, MAX_RECORDS - records.size()));
-        var repaired = context.image().with(records);
+        records.addAll(reconciler.reconcile(after, MAX_RECORDS - records.size()));
+        var repaired = confirmed.isEmpty() ? after.image() : context.image().with(records);
         for (var id : confirmed) {
             var state = repaired.topics().partition(id).orElseThrow();
             if (records.size() < MAX_RECORDS && !state.recovering().isEmpty()) {
@@ -85,35 +92,16 @@ final class ControllerMaintenance {
 
     /// Returns at most `max` records that update leaders and ISRs to match the live brokers.
     static List<MetadataRecord> reconcilePartitions(DecisionContext context, int max) {
-        var records = new ArrayList<MetadataRecord>();
-        for (var topic : context.image().topics().all()) {
-            for (var partition = 0; partition < topic.partitions().size(); partition++) {
-                if (records.size() >= max) {
-                    return records;
-                }
-                var id = new TopicIdPartition(topic.topicId(), partition);
-                PartitionLeaderElector.reconcile(id, topic.partitions().get(partition), context)
-                        .map(next -> PartitionChanged.to(id.topicId(), id.partition(), next))
-                        .ifPresent(records::add);
-            }
-        }
-        return records;
+        var candidates = new ReconciliationCandidates(context);
+        return candidates.reconcile(candidates.findAll().iterator(), max);
     }
 
     /// Returns the records that update the leaders and ISRs of the given partitions only. For use
     /// when nothing else has changed.
     static List<MetadataRecord> reconcilePartitions(
             DecisionContext context, SortedSet<TopicIdPartition> partitions) {
-        var records = new ArrayList<MetadataRecord>();
-        for (var id : partitions) {
-            context.image()
-                    .topics()
-                    .partition(id)
-                    .flatMap(state -> PartitionLeaderElector.reconcile(id, state, context))
-                    .map(next -> PartitionChanged.to(id.topicId(), id.partition(), next))
-                    .ifPresent(records::add);
-        }
-        return records;
+        return new ReconciliationCandidates(context)
+                .reconcile(partitions.iterator(), Integer.MAX_VALUE);
     }
 
     /// Returns records that assign a new log directory to replicas whose directory the node no
@@ -123,19 +111,21 @@ final class ControllerMaintenance {
             int nodeId, DecisionContext context, int max) {
         var broker = context.image().brokers().broker(nodeId).orElseThrow();
         var directories = broker.registration().directories();
-        var placer = new ReplicaPlacer(context.image(), List.of());
+        var topics = context.image().topics();
         var records = new ArrayList<MetadataRecord>();
-        for (var topic : context.image().topics().all()) {
-            for (var partition = 0; partition < topic.partitions().size(); partition++) {
-                var state = topic.partitions().get(partition);
-                if (records.size() < max
-                        && state.replicas().contains(nodeId)
-                        && !directories.contains(state.directoryOf(nodeId))) {
-                    var directory = placer.assignDirectory(broker);
-                    records.add(
-                            new ReplicaDirectoryChanged(
-                                    topic.topicId(), partition, nodeId, directory));
-                }
+        var placer = new ReplicaPlacer(context.image(), List.of());
+        for (var id :
+                topics.findPartitions(
+                        state ->
+                                state.replicas().contains(nodeId)
+                                        && !directories.contains(state.directoryOf(nodeId)))) {
+            if (records.size() < max) {
+                records.add(
+                        new ReplicaDirectoryChanged(
+                                id.topicId(),
+                                id.partition(),
+                                nodeId,
+                                placer.assignDirectory(broker)));
             }
         }
         return records;

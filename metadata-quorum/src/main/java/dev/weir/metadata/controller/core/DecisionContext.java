@@ -94,6 +94,9 @@ record DecisionContext(
     }
 
     private Optional<ReplicaFault> fault(TopicIdPartition id, int nodeId) {
+        if (!faults.isReported(id, nodeId)) {
+            return Optional.empty();
+        }
         return image.brokers()
                 .broker(nodeId)
                 .flatMap(broker -> faults.faultOf(id, nodeId, broker.incarnation()))
@@ -132,8 +135,12 @@ record DecisionContext(
     /// Returns whether a live node is a suitable leader: it is not shutting down, unfit, drained or
     /// leaving the cluster, and its replica has no fault.
     boolean isFitToLead(TopicIdPartition id, int nodeId) {
-        return fault(id, nodeId).isEmpty()
-                && !unfitBrokers.contains(nodeId)
+        return fault(id, nodeId).isEmpty() && isFitToLead(nodeId);
+    }
+
+    /// Returns whether a live node is a suitable leader for its replicas that have no fault.
+    boolean isFitToLead(int nodeId) {
+        return !unfitBrokers.contains(nodeId)
                 && !LeaderBalanceConfig.isDrained(image.configs(), nodeId)
                 && !image.brokers().membership(nodeId).isLeaving()
                 && image.brokers()

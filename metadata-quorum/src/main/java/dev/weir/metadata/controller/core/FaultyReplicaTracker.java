@@ -6,7 +6,9 @@ import dev.weir.metadata.controller.core.ControllerCommand.ReportFaultyReplicas;
 
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /// Tracks the replicas that brokers have reported as faulty, for example offline, corrupt or on a
@@ -50,6 +52,28 @@ final class FaultyReplicaTracker {
         return report != null && report.incarnation().equals(incarnation)
                 ? Optional.ofNullable(report.faults().get(partition))
                 : Optional.empty();
+    }
+
+    /// Returns the partitions in any stored report.
+    SortedSet<TopicIdPartition> partitions() {
+        var partitions = new TreeSet<TopicIdPartition>();
+        byNode.values().forEach(report -> partitions.addAll(report.faults().keySet()));
+        return partitions;
+    }
+
+    /// Returns whether any stored report of the node has a fault of the partition.
+    boolean isReported(TopicIdPartition partition, int nodeId) {
+        var report = byNode.get(nodeId);
+        return report != null && report.faults().containsKey(partition);
+    }
+
+    /// Returns the number of faults in the stored reports.
+    long count() {
+        long count = 0;
+        for (var report : byNode.values()) {
+            count += report.faults().size();
+        }
+        return count;
     }
 
     void clear() {

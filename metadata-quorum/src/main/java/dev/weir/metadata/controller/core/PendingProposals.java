@@ -80,6 +80,11 @@ final class PendingProposals {
         return activationId;
     }
 
+    /// Returns the sequence number of the latest proposal.
+    long lastSeq() {
+        return lastSeq;
+    }
+
     int inFlightCount() {
         return inFlight.size();
     }
@@ -134,8 +139,9 @@ final class PendingProposals {
     /// Removes the oldest proposal, which has been applied, and returns the responses that can now
     /// be sent.
     ///
+    /// @param applied the image that results from it
     /// @throws IllegalStateException if `seq` is not the oldest proposal
-    List<DeferredReply> onApplied(long seq) {
+    List<DeferredReply> onApplied(long seq, ClusterImage applied) {
         var first = inFlight.poll();
         if (first == null || first.seq() != seq) {
             throw new IllegalStateException(
@@ -145,6 +151,10 @@ final class PendingProposals {
                             + first);
         }
         inFlightBytes -= first.encodedBytes();
+        if (inFlight.isEmpty()) {
+            // The topics are equal. Without this, the node would keep each partition twice.
+            image = image.withTopics(applied.topics());
+        }
         var replies = new ArrayList<>(first.proposers());
         replies.addAll(first.attached());
         return replies;

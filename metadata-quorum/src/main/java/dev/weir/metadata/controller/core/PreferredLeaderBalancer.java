@@ -48,6 +48,9 @@ final class PreferredLeaderBalancer {
 
     private static List<MetadataRecord> leadershipTransfers(DecisionContext context) {
         var imbalanced = imbalancedBrokers(context);
+        if (imbalanced.isEmpty()) {
+            return List.of();
+        }
         var records = new ArrayList<MetadataRecord>();
         for (var topic : context.image().topics().all()) {
             for (var partition = 0; partition < topic.partitions().size(); partition++) {

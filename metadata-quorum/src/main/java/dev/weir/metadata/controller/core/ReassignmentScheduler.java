@@ -7,8 +7,7 @@ import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ReplicasChanged;
 
-import org.jspecify.annotations.Nullable;
-
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -34,12 +33,12 @@ final class ReassignmentScheduler {
     /// The number of new replicas that are catching up, by node id.
     private final TreeMap<Integer, Integer> incoming = new TreeMap<>();
 
-    /// Created on first use, because it scans all partitions.
-    private @Nullable ReplicaPlacer placer;
+    private final ReplicaPlacer placer;
 
     private ReassignmentScheduler(DecisionContext context) {
         this.context = context;
         maxIncomingPerNode = ReassignmentConfig.maxConcurrent(context.image().configs());
+        placer = new ReplicaPlacer(context.image(), List.of());
     }
 
     /// Returns the next batch of reassignment steps, or an empty list if all reassignments are
@@ -50,13 +49,20 @@ final class ReassignmentScheduler {
 
     private List<MetadataRecord> schedule() {
         var topics = context.image().topics();
-        topics.reassigning().forEach(id -> countIncoming(id, topics.partition(id).orElseThrow()));
+        var states = new ArrayDeque<PartitionState>(topics.reassigning().size());
+        for (var id : topics.reassigning()) {
+            states.add(topics.partition(id).orElseThrow());
+            countIncoming(id, states.getLast());
+        }
         var records = new ArrayList<MetadataRecord>();
         for (var id : topics.reassigning()) {
             if (records.size() >= ControllerCommand.AlterReassignments.MAX_PARTITIONS) {
                 break;
             }
-            var state = topics.partition(id).orElseThrow();
+            var state = states.remove();
+            if (waitsForBusyNode(state)) {
+                continue;
+            }
             var next = startIfPossible(id, advance(id, state, context));
             if (!next.equals(state)) {
                 records.add(
@@ -67,6 +73,22 @@ final class ReassignmentScheduler {
             }
         }
         return records;
+    }
+
+    /// Recognizes most of a long queue without computing its stages.
+    private boolean waitsForBusyNode(PartitionState state) {
+        if (state.addedReplicas().isEmpty()) {
+            for (var node : state.targetReplicas()) {
+                if (!state.replicas().contains(node) && isBusy(node)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private boolean isBusy(int nodeId) {
+        return incoming.getOrDefault(nodeId, 0) >= maxIncomingPerNode;
     }
 
     /// A partition without a leader, or with a corrupt one, cannot be copied, so it must not hold
@@ -85,12 +107,8 @@ final class ReassignmentScheduler {
     private PartitionState startIfPossible(TopicIdPartition id, PartitionState state) {
         if (!state.isReassigning()
                 || !(stage(id, state, context) instanceof ReassignmentStage.Queued(var nodes))
-                || nodes.stream()
-                        .anyMatch(node -> incoming.getOrDefault(node, 0) >= maxIncomingPerNode)) {
+                || nodes.stream().anyMatch(this::isBusy)) {
             return state;
-        }
-        if (placer == null) {
-            placer = new ReplicaPlacer(context.image(), List.of());
         }
         var next = state;
         for (var node : nodes) {

@@ -87,10 +87,7 @@ public sealed interface ReassignmentStage {
         }
         var missing = target.stream().filter(node -> !state.replicas().contains(node)).toList();
         for (int node : target) {
-            var isRejected =
-                    missing.contains(node)
-                            && image.brokers().assignable().stream()
-                                    .noneMatch(broker -> broker.nodeId() == node);
+            var isRejected = missing.contains(node) && !image.brokers().isAssignable(node);
             if (!original.contains(node) && (isRejected || !isAvailable.test(node))) {
                 return new TargetUnavailable(node);
             }

@@ -135,17 +135,13 @@ final class RegisterBrokerDecider {
         records.addAll(directoryChanges(command, context));
         var possiblyIncomplete = possiblyIncompleteDirectories(command, context);
         var registered = context.with(context.image().with(records));
-        for (var topic : context.image().topics().all()) {
-            for (var partition = 0; partition < topic.partitions().size(); partition++) {
-                var state = topic.partitions().get(partition);
-                if (state.replicas().contains(command.nodeId())) {
-                    var id = new TopicIdPartition(topic.topicId(), partition);
-                    var next = nextState(id, state, command, possiblyIncomplete, registered);
-                    if (!next.equals(state)) {
-                        var change = PartitionTransitions.asSingleChange(state, next);
-                        records.add(PartitionChanged.to(topic.topicId(), partition, change));
-                    }
-                }
+        var topics = context.image().topics();
+        for (var id : topics.findPartitions(state -> state.replicas().contains(command.nodeId()))) {
+            var state = topics.partition(id).orElseThrow();
+            var next = nextState(id, state, command, possiblyIncomplete, registered);
+            if (!next.equals(state)) {
+                var change = PartitionTransitions.asSingleChange(state, next);
+                records.add(PartitionChanged.to(id.topicId(), id.partition(), change));
             }
         }
         return ControllerDecision.accept(records, new CommandResult.Registered(number));

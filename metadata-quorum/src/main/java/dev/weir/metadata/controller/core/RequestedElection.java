@@ -43,7 +43,8 @@ final class RequestedElection {
                 return salvageRequired(id, context);
             }
             var next = elect(command, id, state.get(), context);
-            if (next.isPresent() && records.size() < ControllerMaintenance.MAX_RECORDS) {
+            if (next.isPresent()
+                    && records.size() < ControllerCommand.ElectLeaders.MAX_PARTITIONS) {
                 var change = PartitionTransitions.asSingleChange(state.get(), next.get());
                 records.add(PartitionChanged.to(id.topicId(), id.partition(), change));
                 changed.add(id);

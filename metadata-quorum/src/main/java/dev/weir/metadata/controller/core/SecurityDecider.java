@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
+import dev.weir.metadata.codec.MetadataBatchCodec;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.SecurityImage;
 import dev.weir.metadata.record.FeatureLevelSet;
+import dev.weir.metadata.record.MetadataBatch;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.security.Acl;
@@ -26,6 +28,9 @@ import java.util.stream.Stream;
 /// Handles a [SecurityCommand]. Each item is checked against the state that the items before it
 /// leave, and an item that changes nothing writes no record. An instance serves one command.
 final class SecurityDecider {
+
+    /// The maximum number of ACLs that one command deletes, if they fit a metadata batch.
+    static final int MAX_DELETED_ACLS = 5_000;
 
     private final List<MetadataRecord> records = new ArrayList<>();
     private SecurityImage security;
@@ -190,12 +195,22 @@ final class SecurityDecider {
                                         security.acls().stream()
                                                 .filter(acl -> acl.permission() == permission))
                         .filter(index::matches)
-                        .limit(SecurityCommand.MAX_ACLS + 1L)
+                        .limit(MAX_DELETED_ACLS + 1L)
                         .toList();
-        boolean hasMore = matching.size() > SecurityCommand.MAX_ACLS;
-        var deleted = hasMore ? matching.subList(0, SecurityCommand.MAX_ACLS) : matching;
-        deleted.forEach(acl -> write(new SecurityRecord.AclDeleted(acl)));
-        return ControllerDecision.accept(records, new CommandResult.AclsDeleted(deleted, hasMore));
+        int count = 0;
+        int bytes = 0;
+        while (count < Math.min(matching.size(), MAX_DELETED_ACLS)) {
+            var record = new SecurityRecord.AclDeleted(matching.get(count));
+            bytes += MetadataBatchCodec.sizeBytes(record);
+            if (bytes > MetadataBatch.MAX_RECORDS_BYTES) {
+                break;
+            }
+            write(record);
+            count++;
+        }
+        return ControllerDecision.accept(
+                records,
+                new CommandResult.AclsDeleted(matching.subList(0, count), count < matching.size()));
     }
 
     private Optional<CommandRejection> alterQuota(QuotaChange change) {

@@ -30,6 +30,7 @@ import dev.weir.metadata.v1.AcknowledgeLoss;
 import dev.weir.metadata.v1.AlterPartition;
 import dev.weir.metadata.v1.BrokerProcess;
 import dev.weir.metadata.v1.ChangeMembership;
+import dev.weir.metadata.v1.CombinedCommand;
 import dev.weir.metadata.v1.Command;
 import dev.weir.metadata.v1.ConfirmFsync;
 import dev.weir.metadata.v1.DeleteRecords;
@@ -66,6 +67,11 @@ public final class CommandCodec {
         return message(command).build().toByteString();
     }
 
+    /// Returns the size of the encoded command.
+    public static int sizeBytes(ControllerCommand command) {
+        return message(command).build().getSerializedSize();
+    }
+
     /// Decodes a command. A command with unknown fields is rejected, because they might change its
     /// meaning.
     ///
@@ -92,6 +98,7 @@ public final class CommandCodec {
         return switch (command) {
             case ControllerCommand.Attributed(var inner, var author) ->
                     message(inner).setAuthor(AuthorCodec.encode(author));
+            case ControllerCommand.Combined(var parts) -> message.setCombined(combined(parts));
             case ControllerCommand.CreateTopic c ->
                     message.setCreateTopic(TopicCommandCodec.create(c));
             case ControllerCommand.DeleteTopic(var topic) ->
@@ -158,6 +165,7 @@ public final class CommandCodec {
 
     private static ControllerCommand command(Command message) {
         return switch (message.getCommandCase()) {
+            case COMBINED -> combined(message.getCombined());
             case CREATE_TOPIC -> TopicCommandCodec.create(message.getCreateTopic());
             case DELETE_TOPIC ->
                     new ControllerCommand.DeleteTopic(
@@ -223,6 +231,17 @@ public final class CommandCodec {
                     SecurityCommandCodec.alterBlockedUsers(message.getAlterBlockedUsers());
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the command is empty");
         };
+    }
+
+    private static CombinedCommand.Builder combined(List<ControllerCommand> parts) {
+        var message = CombinedCommand.newBuilder();
+        parts.forEach(part -> message.addParts(message(part)));
+        return message;
+    }
+
+    private static ControllerCommand combined(CombinedCommand message) {
+        return new ControllerCommand.Combined(
+                message.getPartsList().stream().map(CommandCodec::command).toList());
     }
 
     private static ReplaceVoters.Builder voters(ControllerCommand.ReplaceVoters change) {

@@ -27,6 +27,7 @@ import dev.weir.metadata.v1.ItemResult;
 import dev.weir.metadata.v1.ItemResults;
 import dev.weir.metadata.v1.NotController;
 import dev.weir.metadata.v1.Outcome;
+import dev.weir.metadata.v1.PartResults;
 import dev.weir.metadata.v1.ProducerIdsAllocated;
 import dev.weir.metadata.v1.QuorumVoters;
 import dev.weir.metadata.v1.Rejected;
@@ -34,6 +35,7 @@ import dev.weir.metadata.v1.TopicPartitions;
 
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -136,6 +138,9 @@ public final class CommandOutcomeCodec {
         var message = Committed.newBuilder();
         return switch (result) {
             case CommandResult.Done _ -> message.setDone(true);
+            case CommandResult.PartResults(var results) -> message.setPartResults(parts(results));
+            case CommandResult.PartRejected(var rejection) ->
+                    message.setPartRejected(rejected(rejection));
             case CommandResult.TopicCreatedOrAltered topic ->
                     message.setTopicCreated(topicResult(topic));
             case CommandResult.TopicRemoved(var topicId, var name) ->
@@ -190,6 +195,9 @@ public final class CommandOutcomeCodec {
     private static CommandResult result(Committed message) {
         return switch (message.getResultCase()) {
             case DONE -> new CommandResult.Done();
+            case PART_RESULTS -> parts(message.getPartResults());
+            case PART_REJECTED ->
+                    new CommandResult.PartRejected(rejection(message.getPartRejected()));
             case TOPIC_CREATED -> topicResult(message.getTopicCreated());
             case TOPIC_DELETED ->
                     new CommandResult.TopicRemoved(
@@ -242,6 +250,17 @@ public final class CommandOutcomeCodec {
                     throw new IllegalArgumentException(
                             "the controller's response has no result that this version supports");
         };
+    }
+
+    private static PartResults.Builder parts(List<CommandResult> results) {
+        var message = PartResults.newBuilder();
+        results.forEach(result -> message.addResults(message(result)));
+        return message;
+    }
+
+    private static CommandResult parts(PartResults message) {
+        return new CommandResult.PartResults(
+                message.getResultsList().stream().map(CommandOutcomeCodec::result).toList());
     }
 
     private static CreateTopicResult topicResult(CommandResult.TopicCreatedOrAltered topic) {

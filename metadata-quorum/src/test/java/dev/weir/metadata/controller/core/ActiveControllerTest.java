@@ -359,8 +359,11 @@ class ActiveControllerTest {
         log.handle(new ProbeFinished(probe.probeId(), 1, true));
 
         // Then
-        assertThat(log.proposed).hasSize(3);
-        log.commitAll();
+        for (int batch = 0; batch < 3; batch++) {
+            assertThat(log.proposed).hasSize(1);
+            log.commit();
+        }
+        assertThat(log.proposed).isEmpty();
         assertThat(log.image.topics().all())
                 .allSatisfy(
                         topic ->

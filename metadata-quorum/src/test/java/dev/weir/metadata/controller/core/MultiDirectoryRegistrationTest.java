@@ -63,7 +63,11 @@ class MultiDirectoryRegistrationTest {
                         accepted(RegisterBrokerDecider.decide(command, allLive(image))).records());
         var context = ControllerFixtures.context(registered, 1, 2, 3);
         return registered.with(
-                ControllerMaintenance.nextBatch(context, new TreeSet<>(), new TreeSet<>()));
+                ControllerMaintenance.nextBatch(
+                        context,
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        ControllerMaintenance::reconcilePartitions));
     }
 
     private ClusterImage image(PartitionState state) {

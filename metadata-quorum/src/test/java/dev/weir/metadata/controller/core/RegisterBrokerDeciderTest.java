@@ -271,6 +271,7 @@ class RegisterBrokerDeciderTest {
         return ControllerMaintenance.nextBatch(
                 ControllerFixtures.context(image, connected),
                 new java.util.TreeSet<>(),
-                new java.util.TreeSet<>());
+                new java.util.TreeSet<>(),
+                ControllerMaintenance::reconcilePartitions);
     }
 }

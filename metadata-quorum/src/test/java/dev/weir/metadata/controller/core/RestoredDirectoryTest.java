@@ -81,7 +81,11 @@ class RestoredDirectoryTest {
     private static ClusterImage unfenced(ClusterImage image, Integer... connected) {
         var context = ControllerFixtures.context(image, connected);
         return image.with(
-                ControllerMaintenance.nextBatch(context, new TreeSet<>(), new TreeSet<>()));
+                ControllerMaintenance.nextBatch(
+                        context,
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        ControllerMaintenance::reconcilePartitions));
     }
 
     @Test

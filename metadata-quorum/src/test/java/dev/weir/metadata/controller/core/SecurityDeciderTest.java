@@ -301,9 +301,13 @@ class SecurityDeciderTest {
     void largeDeletionRemovesAclsThatDenyLast() {
         var denial = topic("a", AclPermission.DENY);
         apply(new SecurityCommand.CreateAcls(List.of(denial)));
-        apply(
-                new SecurityCommand.CreateAcls(
-                        items(SecurityCommand.MAX_ACLS, i -> topic("t" + i, AclPermission.ALLOW))));
+        image =
+                image.with(
+                        items(
+                                SecurityDecider.MAX_DELETED_ACLS,
+                                i ->
+                                        new SecurityRecord.AclCreated(
+                                                topic("t" + i, AclPermission.ALLOW))));
         var deletion = new SecurityCommand.DeleteAcls(List.of(AclFilter.ANY, AclFilter.of(denial)));
 
         assertThat(((CommandResult.AclsDeleted) apply(deletion)).hasMore()).isTrue();

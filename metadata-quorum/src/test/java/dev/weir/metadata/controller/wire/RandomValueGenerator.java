@@ -22,6 +22,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /// Generates random instances of records and sealed interfaces by reflection, so that tests cover
 /// new types automatically.
@@ -57,6 +58,15 @@ final class RandomValueGenerator {
             return new ControllerCommand.Attributed(
                     (ControllerCommand) command,
                     (MetadataChangeAuthor) value(MetadataChangeAuthor.class));
+        }
+        if (raw == ControllerCommand.Combined.class) {
+            return new ControllerCommand.Combined(
+                    Stream.generate(
+                                    () ->
+                                            (ControllerCommand)
+                                                    value(ControllerCommand.CreateTopic.class))
+                            .limit(3)
+                            .toList());
         }
         if (raw == int.class || raw == Integer.class) {
             return 1 + random.nextInt(60_000);

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.metadata.record.PartitionChanged;
+import dev.weir.metadata.record.PartitionState;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/// Selects the partitions that [PartitionLeaderElector#reconcile] may change, at a small fraction
+/// of its cost. A partition stays as it is unless one of these conditions holds:
+///
+/// - It is [degraded][PartitionState#isDegraded], or a replica has a fault.
+/// - A member of its ISR is on a broker that is not active, or that has a failed directory.
+/// - Its leader is on a broker that is not fit to lead.
+///
+/// The image's totals show whether any broker meets the last two conditions. Only then are all
+/// partitions visited. An instance serves one context.
+final class ReconciliationCandidates {
+    private final DecisionContext context;
+    private final SortedSet<Integer> doubtfulMembers = new TreeSet<>();
+    private final SortedSet<Integer> doubtfulLeaders = new TreeSet<>();
+    private long maxCount;
+
+    ReconciliationCandidates(DecisionContext context) {
+        this.context = context;
+        var topics = context.image().topics();
+        maxCount = topics.degraded().size() + context.faults().count();
+        for (var entry : topics.counts().inSync().byKey().entrySet()) {
+            int nodeId = entry.getKey();
+            var broker = context.image().brokers().broker(nodeId).orElse(null);
+            long leaderships = topics.counts().leaders().of(nodeId);
+            if (broker == null
+                    || !DecisionContext.isActive(broker)
+                    || !broker.failedDirectories().isEmpty()) {
+                doubtfulMembers.add(nodeId);
+                maxCount += entry.getValue();
+            } else if (leaderships > 0 && !context.isFitToLead(nodeId)) {
+                doubtfulLeaders.add(nodeId);
+                maxCount += leaderships;
+            }
+        }
+    }
+
+    /// Returns an upper bound for the number of candidates that exist.
+    long maxCount() {
+        return Math.min(maxCount, context.image().topics().partitionCount());
+    }
+
+    /// Returns all candidates, and possibly some deleted partitions.
+    SortedSet<TopicIdPartition> findAll() {
+        var topics = context.image().topics();
+        var found = context.faults().partitions();
+        found.addAll(topics.degraded());
+        if (!doubtfulMembers.isEmpty() || !doubtfulLeaders.isEmpty()) {
+            found.addAll(topics.findPartitions(this::hasDoubtfulBroker));
+        }
+        return found;
+    }
+
+    /// Returns the record that updates a partition's leader and ISR, if it exists and needs one.
+    Optional<MetadataRecord> reconcile(TopicIdPartition id) {
+        var state = context.image().topics().partition(id).orElse(null);
+        return state != null
+                        && (state.isDegraded() || hasDoubtfulBroker(state) || hasFault(id, state))
+                ? PartitionLeaderElector.reconcile(id, state, context)
+                        .map(next -> PartitionChanged.to(id.topicId(), id.partition(), next))
+                : Optional.empty();
+    }
+
+    /// Returns at most `max` records for the given partitions, which must be distinct. Does not
+    /// advance the iterator further than that needs.
+    List<MetadataRecord> reconcile(Iterator<TopicIdPartition> partitions, int max) {
+        var records = new ArrayList<MetadataRecord>();
+        while (records.size() < max && partitions.hasNext()) {
+            reconcile(partitions.next()).ifPresent(records::add);
+        }
+        return records;
+    }
+
+    private boolean hasDoubtfulBroker(PartitionState state) {
+        for (var node : state.isr()) {
+            if (doubtfulMembers.contains(node)
+                    || (doubtfulLeaders.contains(node) && state.isLedBy(node))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean hasFault(TopicIdPartition id, PartitionState state) {
+        for (int node : state.isr()) {
+            if (context.faults().isReported(id, node)) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.controller.core;
+
+import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.metadata.image.TopicImage;
+import dev.weir.metadata.image.TopicsImage;
+import dev.weir.metadata.record.MetadataRecord;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeMap;
+
+/// Decides in which order partitions get new leaders and ISRs after an event that affects many of
+/// them, such as the failure of a broker (ADR 0053).
+///
+/// Every node must apply a whole batch before any of its partitions recovers. The first batch
+/// therefore has only the partitions that brokers have reported as recently written. The others
+/// form a backlog. It starts after a short delay, which leaves the CPU to the recovering clients,
+/// and has one batch in flight at a time, so that heartbeats and commands are not held up.
+///
+/// The order does not affect safety (ADR 0011). A partition in the backlog is in the same state as
+/// before the failure was detected. Owned by the controller and kept in memory only.
+final class ReconciliationScheduler {
+    /// Up to this many changes are made in one batch, regardless of writes.
+    static final int SMALL_BATCH_RECORDS = 256;
+
+    /// The time between the changes of the written partitions and those of the others.
+    static final long BACKLOG_DELAY_MS = 300;
+
+    /// A long backlog has larger batches, so that slow commits do not add up.
+    private static final int TARGET_BATCH_COUNT = 16;
+
+    /// A report must outlast the session of its broker.
+    private static final long REPORT_RETENTION_MS = 30_000;
+
+    private record Report(List<TopicIdPartition> written, long receivedMs) {}
+
+    /// The latest report of each broker, unless it is empty.
+    private final TreeMap<Integer, Report> reports = new TreeMap<>();
+
+    private Iterator<TopicIdPartition> backlog = Collections.emptyIterator();
+    private int batchRecords;
+
+    /// Whether the candidates must be listed again once the backlog is empty.
+    private boolean needsSearch;
+
+    /// Whether the backlog has had its delay. There is only one, so that it cannot starve.
+    private boolean wasDelayed;
+
+    private long notBeforeMs = Long.MIN_VALUE;
+    private long lastSeq;
+
+    /// Stores a broker's report, and returns the partitions that should overtake the backlog.
+    List<TopicIdPartition> onReport(int nodeId, List<TopicIdPartition> written, long nowMs) {
+        var previous =
+                written.isEmpty()
+                        ? reports.remove(nodeId)
+                        : reports.put(nodeId, new Report(written, nowMs));
+        return isComplete() || (previous != null && previous.written().equals(written))
+                ? List.of()
+                : written;
+    }
+
+    void expireReports(long nowMs) {
+        reports.values().removeIf(report -> nowMs - report.receivedMs() > REPORT_RETENTION_MS);
+    }
+
+    /// Starts to reconcile all partitions, and returns at most `max` records for the first batch.
+    List<MetadataRecord> start(DecisionContext context, int max, long nowMs) {
+        var candidates = new ReconciliationCandidates(context);
+        boolean isFirst = isComplete();
+        if (candidates.maxCount() <= SMALL_BATCH_RECORDS || (isFirst && reports.isEmpty())) {
+            discardBacklog();
+            backlog = candidates.findAll().iterator();
+            batchRecords = ControllerMaintenance.MAX_RECORDS;
+            return takeFromBacklog(candidates, max);
+        }
+        wasDelayed &= !isFirst;
+        needsSearch = true;
+        var records = reconcileWritten(candidates, max);
+        if (!records.isEmpty() && !wasDelayed && !mayOmitWrittenPartitions()) {
+            wasDelayed = true;
+            notBeforeMs = nowMs + BACKLOG_DELAY_MS;
+        }
+        return records;
+    }
+
+    private List<MetadataRecord> reconcileWritten(ReconciliationCandidates candidates, int max) {
+        var records = new TreeMap<TopicIdPartition, MetadataRecord>();
+        for (var report : reports.values()) {
+            for (var id : report.written()) {
+                if (records.size() < max && !records.containsKey(id)) {
+                    candidates.reconcile(id).ifPresent(record -> records.put(id, record));
+                }
+            }
+        }
+        return List.copyOf(records.values());
+    }
+
+    private boolean mayOmitWrittenPartitions() {
+        for (var report : reports.values()) {
+            if (report.written().size() >= Heartbeat.MAX_WRITTEN_PARTITIONS) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /// Returns whether every partition has been reconciled since the last [#start].
+    boolean isComplete() {
+        return !needsSearch && !backlog.hasNext();
+    }
+
+    boolean isBatchDue(PendingProposals pending, long nowMs) {
+        return !isComplete() && nowMs >= notBeforeMs && !pending.isInFlight(lastSeq);
+    }
+
+    /// Returns the next batch of the backlog. It is empty only if the reconciliation is complete.
+    List<MetadataRecord> nextBatch(DecisionContext context) {
+        var candidates = new ReconciliationCandidates(context);
+        var records = takeFromBacklog(candidates, batchRecords);
+        if (!records.isEmpty() || !needsSearch) {
+            return records;
+        }
+        needsSearch = false;
+        var found = internalTopicsFirst(candidates.findAll(), context.image().topics());
+        backlog = found.iterator();
+        batchRecords =
+                Math.clamp(
+                        found.size() / TARGET_BATCH_COUNT,
+                        SMALL_BATCH_RECORDS,
+                        ControllerMaintenance.MAX_RECORDS);
+        return takeFromBacklog(candidates, batchRecords);
+    }
+
+    private List<MetadataRecord> takeFromBacklog(ReconciliationCandidates candidates, int max) {
+        var records = candidates.reconcile(backlog, max);
+        if (!backlog.hasNext()) {
+            // Releases the collection.
+            backlog = Collections.emptyIterator();
+        }
+        return records;
+    }
+
+    /// The members of a group wait for their coordinator even if it has written nothing recently.
+    private static List<TopicIdPartition> internalTopicsFirst(
+            SortedSet<TopicIdPartition> partitions, TopicsImage topics) {
+        var internalIds =
+                TopicNameValidator.internalNames().stream()
+                        .flatMap(name -> topics.topic(name).stream())
+                        .map(TopicImage::topicId)
+                        .toList();
+        var ordered = new ArrayList<>(partitions);
+        ordered.sort(Comparator.comparing(id -> !internalIds.contains(id.topicId())));
+        return ordered;
+    }
+
+    /// Makes the backlog wait until the batch with this sequence number has been applied.
+    void onProposed(long seq) {
+        lastSeq = seq;
+    }
+
+    /// Forgets the work of the previous activation. The caller must call [#start].
+    void onActivated() {
+        discardBacklog();
+        lastSeq = 0;
+    }
+
+    void clear() {
+        discardBacklog();
+        reports.clear();
+    }
+
+    private void discardBacklog() {
+        backlog = Collections.emptyIterator();
+        needsSearch = false;
+        wasDelayed = false;
+        notBeforeMs = Long.MIN_VALUE;
+    }
+}
