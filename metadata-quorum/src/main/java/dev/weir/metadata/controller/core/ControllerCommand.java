@@ -118,7 +118,7 @@ public sealed interface ControllerCommand {
                         || !part.sender().equals(sender)) {
                     throw new IllegalArgumentException(
                             "the parts of a combined command must have one combinable kind and one"
-                                + " sender");
+                                    + " sender");
                 }
             }
         }
