@@ -12,6 +12,8 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.LoopbackCheck;
 import dev.weir.broker.controller.IncarnationProbe;
+import dev.weir.broker.coordinator.CoordinatorThreads;
+import dev.weir.broker.coordinator.ShardLoadLimiter;
 import dev.weir.broker.dns.PeerDnsPrefetcher;
 import dev.weir.broker.fetch.wire.RepairFetcher;
 import dev.weir.broker.group.GroupCoordinator;
@@ -567,14 +569,20 @@ public final class BrokerNode implements AutoCloseable {
                         metadata.gateway(), config.nodeId(), incarnation, Duration.ofSeconds(5));
         var groupMemory = MemoryLimits.forGroups();
         NodeGauges.registerGroups(metrics, groupMemory);
+        var coordinatorThreads =
+                new CoordinatorThreads(
+                        config.coordinatorThreads(),
+                        metadata,
+                        data.partitions(),
+                        data.clock()::mayExpire,
+                        new ShardLoadLimiter(MemoryLimits.loadedShardBytes(), problems));
         var groups =
                 new GroupCoordinator(
                         config.nodeId(),
                         metadata,
-                        data.partitions(),
+                        coordinatorThreads,
                         ComponentConfigs.groups(config),
                         groupMemory,
-                        data.clock()::mayExpire,
                         transactionChannel);
         shutdown.add(Component.GROUPS, groups::close);
         resourceUsage.register(groupMemory::usage);
@@ -607,6 +615,7 @@ public final class BrokerNode implements AutoCloseable {
                         gc::isOverloaded,
                         producerIds,
                         groups,
+                        coordinatorThreads,
                         AuthorizationWiring.create(config, metadata, authorizer, audit, metrics),
                         metrics));
     }

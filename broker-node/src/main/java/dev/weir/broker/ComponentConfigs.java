@@ -58,8 +58,6 @@ final class ComponentConfigs {
     /// almost immediately.
     private static final long GROUP_RECONNECT_MS = 500;
 
-    private static final int MAX_GROUP_MEMBERS = 5_000;
-
     private static final long METADATA_BALLAST_BYTES = 16L << 20;
 
     private ComponentConfigs() {}
@@ -240,7 +238,7 @@ final class ComponentConfigs {
         return new GroupCoordinatorSettings(
                         config.get(BrokerConfigKey.GROUP_SESSION_TIMEOUT_MS),
                         GROUP_RECONNECT_MS,
-                        MAX_GROUP_MEMBERS,
+                        config.get(BrokerConfigKey.GROUP_MAX_SIZE),
                         Long.parseLong(
                                 config.dynamicDefaults()
                                         .getOrDefault(retention.name(), retention.defaultText())))

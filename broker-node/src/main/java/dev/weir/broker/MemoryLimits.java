@@ -67,7 +67,8 @@ record MemoryLimits(long heapBytes, long unitBytes) {
     enum Share {
         /// The node's own memory, such as caches, log segments and connections before their login.
         NODE,
-        /// The groups of the whole cluster, including the pending offsets of transactions.
+        /// The groups that the node may have to coordinate, including the pending offsets of
+        /// transactions.
         GROUPS,
         TRANSACTIONAL_IDS,
         PRODUCER_STATE,
@@ -98,6 +99,12 @@ record MemoryLimits(long heapBytes, long unitBytes) {
     static NodeGroupMemory forGroups() {
         return new NodeGroupMemory(
                 GROUP_PARTITIONS, Runtime.getRuntime().maxMemory() / GROUP_PARTITION_DIVISOR);
+    }
+
+    /// Returns the most that a node loads of groups and transactional ids together. This exceeds
+    /// their shares only for state that a larger cluster or a larger heap has admitted.
+    static long loadedShardBytes() {
+        return Runtime.getRuntime().maxMemory() / 2;
     }
 
     /// Creates the limit for the producer state of all replicas: a sixteenth of the heap.

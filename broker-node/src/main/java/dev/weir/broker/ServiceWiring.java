@@ -23,6 +23,7 @@ import dev.weir.broker.catalog.ServerIdentity;
 import dev.weir.broker.catalog.wire.MetadataPeers;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.coordinator.CoordinatorThreads;
 import dev.weir.broker.explain.ExplainService;
 import dev.weir.broker.fetch.FetchService;
 import dev.weir.broker.gateway.GatewayService;
@@ -195,6 +196,7 @@ public final class ServiceWiring implements AutoCloseable {
             BooleanSupplier isGcOverloaded,
             ProducerIdAllocator producerIds,
             GroupCoordinator groups,
+            CoordinatorThreads coordinatorThreads,
             AccessControl access,
             NodeMetrics metrics) {}
 

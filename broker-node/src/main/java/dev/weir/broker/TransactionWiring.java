@@ -3,7 +3,6 @@ package dev.weir.broker;
 
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.coordinator.CoordinatorRouter;
-import dev.weir.broker.coordinator.NodeCoordinatorEnvironment;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.grpc.UnaryCallExecutor;
 import dev.weir.broker.grpc.admin.TransactionCoordinatorGrpcHandler;
@@ -52,12 +51,7 @@ final class TransactionWiring implements AutoCloseable {
                 new TransactionCoordinator(
                         nodeId,
                         metadata::image,
-                        () ->
-                                new NodeCoordinatorEnvironment(
-                                        "transactions",
-                                        metadata,
-                                        dependencies.partitions(),
-                                        storage.clock()::mayExpire),
+                        dependencies.coordinatorThreads(),
                         new TransactionSettings(
                                 config.get(BrokerConfigKey.TRANSACTIONAL_ID_EXPIRATION_MS),
                                 TransactionSettings.MAX_EPOCH,

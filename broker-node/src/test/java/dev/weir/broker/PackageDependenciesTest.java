@@ -59,7 +59,7 @@ class PackageDependenciesTest {
                     "replication: limits metrics net GRPC",
                     "routing: error limits net security GRPC",
                     // The runtime of coordinators, which knows none of the services that use it.
-                    "coordinator: error limits metadata routing security",
+                    "coordinator: error limits metadata problem routing security",
                     // Services.
                     "produce: error limits metadata metrics net routing security GRPC",
                     "fetch: error limits metrics net routing security GRPC",

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common;
 
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeSet;
 
 /// Counts how much of one limited resource each [ResourceOwner] holds, and decides who may have
 /// more.
@@ -148,21 +148,27 @@ public final class FairShare {
         return limit;
     }
 
-    /// Returns up to `count` users and addresses, the largest first. Sorts all of them.
+    /// Returns up to `count` users and addresses, the largest first. Scans all of them.
     public List<Holding> largestOwners(int count) {
         return largest(byOwner, count);
     }
 
-    /// Returns up to `count` client ids of addresses, the largest first. Sorts all of them.
+    /// Returns up to `count` client ids of addresses, the largest first. Scans all of them.
     public List<Holding> largestClientIds(int count) {
         return largest(byClientId, count);
     }
 
     private static List<Holding> largest(Map<ResourceOwner, Long> amounts, int count) {
-        var holdings = new ArrayList<Holding>(amounts.size());
-        amounts.forEach((owner, amount) -> holdings.add(new Holding(owner, amount)));
-        holdings.sort(
-                Comparator.comparingLong(Holding::amount).reversed().thenComparing(Holding::owner));
-        return List.copyOf(holdings.subList(0, Math.min(count, holdings.size())));
+        var order =
+                Comparator.comparingLong(Holding::amount).reversed().thenComparing(Holding::owner);
+        var largest = new TreeSet<>(order);
+        amounts.forEach(
+                (owner, amount) -> {
+                    largest.add(new Holding(owner, amount));
+                    if (largest.size() > count) {
+                        largest.pollLast();
+                    }
+                });
+        return List.copyOf(largest);
     }
 }

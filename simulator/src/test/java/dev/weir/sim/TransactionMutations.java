@@ -176,8 +176,8 @@ final class TransactionMutations {
                                     "a group with a pending offset expires",
                                     "X1 X2 X4 X6",
                                     "Group",
-                                    "!hasPendingOffsets() && time.mayExpire()",
-                                    "true && time.mayExpire()")
+                                    "hasNoState() || hasPendingOffsets()",
+                                    "hasNoState() || false")
                             .withLikelySeed(23),
                     inGroup(
                                     "the offset whose commit ends last wins, not the one that was"

@@ -14,6 +14,8 @@ import dev.weir.api.v1.JoinRequest;
 import dev.weir.api.v1.JoinResponse;
 import dev.weir.broker.EmptyPartitionRegistry;
 import dev.weir.broker.FrozenMetadataSource;
+import dev.weir.broker.coordinator.CoordinatorThreads;
+import dev.weir.broker.coordinator.ShardLoadLimiter;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.group.GroupCoordinator;
@@ -171,11 +173,11 @@ class ForwardedJoinTest {
                 new GroupCoordinator(
                         SELF,
                         source,
-                        partitions,
+                        new CoordinatorThreads(
+                                1, source, partitions, () -> true, ShardLoadLimiter.unlimited()),
                         new GroupCoordinatorSettings(1, 1, 1, 1),
                         new NodeGroupMemory(
                                 GroupCoordinator.OFFSETS_TOPIC.partitionCount(), 1 << 20),
-                        () -> true,
                         TransactionChannel.NONE);
         var access = new AccessControl((_, action) -> !action.resource().equals(denied));
         Map<Integer, Channel> channels = Map.of(1, toOne.channel, 2, toTwo.channel);

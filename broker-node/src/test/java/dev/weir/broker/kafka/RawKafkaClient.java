@@ -52,14 +52,14 @@ public final class RawKafkaClient implements AutoCloseable {
     }
 
     /// The bytes of a response, without the length prefix.
-    record Response(ByteBuffer bytes) {
+    public record Response(ByteBuffer bytes) {
 
         int correlationId() {
             return bytes.getInt(0);
         }
 
         /// Parses the response into `message`, which must be an empty message of the right type.
-        <T extends ApiMessage> T as(T message, KafkaApi api, int version) {
+        public <T extends ApiMessage> T as(T message, KafkaApi api, int version) {
             var accessor = new ByteBufferAccessor(bytes.duplicate());
             var _ = new ResponseHeaderData(accessor, api.responseHeaderVersion(version));
             message.read(accessor, (short) version);
@@ -90,7 +90,7 @@ public final class RawKafkaClient implements AutoCloseable {
     }
 
     /// Sends a request and returns its correlation id. The ids count up from 0.
-    int send(KafkaApi api, int version, ApiMessage body) {
+    public int send(KafkaApi api, int version, ApiMessage body) {
         sendBytes(frame(api, version, nextCorrelationId, body));
         return nextCorrelationId++;
     }
@@ -106,7 +106,7 @@ public final class RawKafkaClient implements AutoCloseable {
     /// Reads the next response.
     ///
     /// @throws UncheckedIOException if the node closed the connection or the read timed out
-    Response receive() {
+    public Response receive() {
         try {
             var in = new DataInputStream(socket.getInputStream());
             var bytes = new byte[in.readInt()];

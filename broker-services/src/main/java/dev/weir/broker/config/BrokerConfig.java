@@ -280,6 +280,12 @@ public final class BrokerConfig {
         return threads > 0 ? threads : Runtime.getRuntime().availableProcessors();
     }
 
+    /// Returns the most threads that each coordinator may use, at least 1.
+    public int coordinatorThreads() {
+        var threads = get(BrokerConfigKey.COORDINATOR_THREADS);
+        return threads > 0 ? threads : workerThreads();
+    }
+
     /// Returns whether the listener accepts connections without TLS: `tls.dir` is not set, or
     /// `insecure.listeners` names it.
     public boolean isOpen(Listener listener) {

@@ -625,7 +625,7 @@ public record BrokerConfigKey<T>(
                     "",
                     "1000",
                     "The maximum number of metadata watches on the node. One thread sends every"
-                        + " metadata change to each of them.");
+                            + " metadata change to each of them.");
     public static final BrokerConfigKey<Integer> STREAM_SUBSCRIPTIONS_MAX =
             optional(
                     "stream.subscriptions.max",
@@ -685,6 +685,23 @@ public record BrokerConfigKey<T>(
                     "The number of threads in each of these pools: network event loops, partition"
                         + " workers, disk readers (at least 2), record encoders and log recovery. 0"
                         + " means one thread per CPU core.");
+    public static final BrokerConfigKey<Integer> COORDINATOR_THREADS =
+            optional(
+                    "coordinator.threads",
+                    ConfigValueType.integer(0, 24),
+                    "",
+                    "0",
+                    "The number of threads of the group coordinator, and of the transaction"
+                        + " coordinator. A thread starts when it is first needed. 0 means as many"
+                        + " as `worker.threads`, up to 24.");
+    public static final BrokerConfigKey<Integer> GROUP_MAX_SIZE =
+            optional(
+                    "group.max.size",
+                    ConfigValueType.integer(1, Integer.MAX_VALUE),
+                    "",
+                    "5000",
+                    "The maximum number of members of a consumer group, of all protocols together."
+                            + " The group must also fit the memory of its coordinator.");
     public static final BrokerConfigKey<Integer> FLUSH_THREADS =
             optional(
                     "flush.threads",

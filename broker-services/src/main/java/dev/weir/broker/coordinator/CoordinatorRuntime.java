@@ -2,7 +2,6 @@
 package dev.weir.broker.coordinator;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
-import dev.weir.broker.coordinator.core.DiskReserveShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
@@ -16,13 +15,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 
 /// Runs a [CoordinatorShard] for each partition of a [CoordinatorTopic] that this node leads. A
 /// shard receives events only after the whole log has been replayed, and its effects are delivered
@@ -37,8 +38,12 @@ public final class CoordinatorRuntime<
                 S extends CoordinatorShard<E, F, R>, E, F extends CoordinatorShard.Effect, R>
         implements ImageListener, AutoCloseable {
 
-    /// The longest pause between two checks for timeouts. A known deadline shortens it.
+    /// The delay after an event until the deadlines are read again, and between attempts to
+    /// continue work that is overdue. Otherwise the runtime sleeps until the next deadline.
     private static final long TICK_MS = 100;
+
+    /// The shortest pause between ticks, so that deadlines which are close together share one.
+    private static final long MIN_TICK_MS = 10;
 
     /// The pause while calls wait for a shard.
     private static final long LOADING_TICK_MS = 10;
@@ -65,24 +70,58 @@ public final class CoordinatorRuntime<
             Consumer<F> sender,
             long sweepIntervalMs) {}
 
+    /// What the runtimes of a [CoordinatorPool] have in common.
+    ///
+    /// @param onActivity called on a runtime's thread soon after its shards may have changed
+    record Shared(
+            DiskReserveShares diskShares,
+            ShardLoadLimiter loadLimiter,
+            Consumer<CoordinatorEnvironment> onActivity) {}
+
     private final int nodeId;
+    private final IntPredicate isAssigned;
+    private final Shared shared;
     private final Definition<S, F, R> definition;
     private final CoordinatorEnvironment environment;
     private final Map<TopicIdPartition, ShardRuntime<S, E, F, R>> shards = new HashMap<>();
-    private final Map<UUID, DiskReserveShare> diskShares = new HashMap<>();
+
     private final WaitingCalls waitingCalls = new WaitingCalls();
     private final AtomicLong lastCallId = new AtomicLong(CoordinatorShard.Effect.NO_CALL);
     private final AtomicBoolean isImagePending = new AtomicBoolean();
     private volatile boolean isClosed;
-    private boolean isTickScheduled;
+
+    /// Whether this node has ever led one of the runtime's partitions. Until then, metadata changes
+    /// do not use the thread.
+    private volatile boolean hasLed;
+
+    /// The monotonic times for which a tick is scheduled.
+    private final SortedSet<Long> tickTimesMs = new TreeSet<>();
+
+    private boolean isSweepScheduled;
 
     /// Creates the runtime of the node `nodeId`. It loads no shard before the first metadata image.
     public CoordinatorRuntime(
             int nodeId, Definition<S, F, R> definition, CoordinatorEnvironment environment) {
+        this(
+                nodeId,
+                definition,
+                environment,
+                _ -> true,
+                new Shared(new DiskReserveShares(), ShardLoadLimiter.unlimited(), _ -> {}));
+    }
+
+    /// @param isAssigned selects the indexes of the partitions that this runtime coordinates
+    CoordinatorRuntime(
+            int nodeId,
+            Definition<S, F, R> definition,
+            CoordinatorEnvironment environment,
+            IntPredicate isAssigned,
+            Shared shared) {
         this.nodeId = nodeId;
         this.definition = definition;
         this.environment = environment;
-        environment.schedule(definition.sweepIntervalMs(), this::sweep);
+        this.isAssigned = isAssigned;
+        this.shared = shared;
     }
 
     /// Returns a new, unique id for a stream or call.
@@ -174,7 +213,7 @@ public final class CoordinatorRuntime<
             shard.applyLatestImage();
         }
         if (shard != null && shard.isActive()) {
-            shard.submit(callId, event, listener, diskShares);
+            shard.submit(callId, event, listener);
             return true;
         }
         return false;
@@ -193,32 +232,56 @@ public final class CoordinatorRuntime<
                         .orElse(true);
     }
 
-    /// Runs a query on each shard, whose state may include changes that are not committed yet.
+    /// Runs a query on a shard, whose state may include changes that are not committed yet. The
+    /// query waits for its owner's turn.
+    ///
+    /// @return empty unless this node leads the partition and has loaded it
+    public <T> CompletableFuture<Optional<T>> read(
+            ResourceOwner owner, TopicIdPartition partition, Function<S, T> query) {
+        return CompletableFuture.supplyAsync(
+                () ->
+                        Optional.ofNullable(shards.get(partition))
+                                .filter(ShardRuntime::isActive)
+                                .map(each -> query.apply(each.shard())),
+                task -> environment.execute(owner, task));
+    }
+
+    /// Runs a query on each shard; see [#read].
     ///
     /// @return the concatenated results; empty unless all partitions that this node leads are
     ///   loaded
     public <T> CompletableFuture<Optional<List<T>>> readAll(Function<S, List<T>> query) {
-        return readAll(ResourceOwner.SYSTEM, query);
+        return readInto(new ArrayList<>(), ResourceOwner.SYSTEM, query);
     }
 
-    /// Like [#readAll(Function)], for a client. The query waits for its owner's turn.
-    public <T> CompletableFuture<Optional<List<T>>> readAll(
-            ResourceOwner owner, Function<S, List<T>> query) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    if (!shards.keySet().equals(ledPartitions().keySet())
-                            || !shards.values().stream().allMatch(ShardRuntime::isActive)) {
-                        return Optional.empty();
-                    }
-                    var results = new ArrayList<T>();
-                    shards.values().forEach(each -> results.addAll(query.apply(each.shard())));
-                    return Optional.of(results);
-                },
-                task -> environment.execute(owner, task));
+    /// Like [#readAll], but appends to `results`. Each shard takes a separate turn, so that a long
+    /// list does not delay commits and other clients.
+    <T> CompletableFuture<Optional<List<T>>> readInto(
+            List<T> results, ResourceOwner owner, Function<S, List<T>> query) {
+        var all = CompletableFuture.completedFuture(Optional.of(results));
+        for (var id : ledPartitions(environment.image()).keySet()) {
+            all =
+                    all.thenCompose(
+                            before ->
+                                    before.isEmpty()
+                                            ? CompletableFuture.completedFuture(before)
+                                            : read(
+                                                    owner,
+                                                    id,
+                                                    shard -> {
+                                                        results.addAll(query.apply(shard));
+                                                        return results;
+                                                    }));
+        }
+        return all;
     }
 
     @Override
     public void onSnapshot(ClusterImage image) {
+        if (!hasLed && ledPartitions(image).isEmpty()) {
+            return;
+        }
+        hasLed = true;
         // Changes that arrive together are applied once.
         if (isImagePending.compareAndSet(false, true)) {
             environment.execute(this::followLeadership);
@@ -239,12 +302,12 @@ public final class CoordinatorRuntime<
     }
 
     /// Returns the leader epoch of each partition that this node must coordinate.
-    private Map<TopicIdPartition, Integer> ledPartitions() {
+    Map<TopicIdPartition, Integer> ledPartitions(ClusterImage image) {
         var epochs = new HashMap<TopicIdPartition, Integer>();
-        var topic = definition.topic().find(environment.image()).orElse(null);
+        var topic = definition.topic().find(image).orElse(null);
         for (int i = 0; !isClosed && topic != null && i < topic.partitions().size(); i++) {
             var state = topic.partitions().get(i);
-            if (state.isLedBy(nodeId)) {
+            if (isAssigned.test(i) && state.isLedBy(nodeId)) {
                 epochs.put(new TopicIdPartition(topic.topicId(), i), state.leaderEpoch());
             }
         }
@@ -253,15 +316,19 @@ public final class CoordinatorRuntime<
 
     private void followLeadership() {
         isImagePending.set(false);
-        var epochs = ledPartitions();
+        var epochs = ledPartitions(environment.image());
         for (var id : List.copyOf(shards.keySet())) {
             var shard = Objects.requireNonNull(shards.get(id));
             if (shard.leaderEpoch() != epochs.getOrDefault(id, -1) || shard.mayReload()) {
                 shards.remove(id);
                 shard.close();
             }
+            if (!epochs.containsKey(id)) {
+                shared.loadLimiter().clearRefusal(id);
+            }
         }
         epochs.forEach(this::coordinate);
+        shared.onActivity().accept(environment);
         waitingCalls.retry(environment.now().nowMs());
         if (!waitingCalls.isEmpty()) {
             scheduleTickIn(LOADING_TICK_MS);
@@ -276,11 +343,14 @@ public final class CoordinatorRuntime<
                     new ShardRuntime<>(
                             definition,
                             environment,
+                            shared,
                             replica.get(),
                             leaderEpoch,
                             this::scheduleTick);
             shards.put(id, shard);
             shard.start();
+            hasLed = true;
+            scheduleSweep();
         }
         if (shard == null || shard.isClosed()) {
             scheduleTick();
@@ -294,14 +364,15 @@ public final class CoordinatorRuntime<
     }
 
     private void scheduleTickIn(long delayMs) {
-        if (!isTickScheduled) {
-            isTickScheduled = true;
-            environment.schedule(delayMs, this::tick);
+        long timeMs = environment.now().nowMs() + delayMs;
+        if (tickTimesMs.isEmpty() || timeMs < tickTimesMs.getFirst()) {
+            tickTimesMs.add(timeMs);
+            environment.schedule(delayMs, () -> tick(timeMs));
         }
     }
 
-    private void tick() {
-        isTickScheduled = false;
+    private void tick(long scheduledMs) {
+        tickTimesMs.remove(scheduledMs);
         long nowMs = environment.now().nowMs();
         shards.values().stream()
                 .filter(shard -> shard.deadlineMs() <= nowMs)
@@ -312,12 +383,24 @@ public final class CoordinatorRuntime<
                         .mapToLong(ShardRuntime::deadlineMs)
                         .reduce(Long.MAX_VALUE, Math::min);
         if (deadlineMs < Long.MAX_VALUE) {
-            scheduleTickIn(deadlineMs > nowMs ? Math.min(TICK_MS, deadlineMs - nowMs) : TICK_MS);
+            scheduleTickIn(
+                    deadlineMs > nowMs ? Math.max(MIN_TICK_MS, deadlineMs - nowMs) : TICK_MS);
+        }
+    }
+
+    private void scheduleSweep() {
+        if (!isSweepScheduled) {
+            isSweepScheduled = true;
+            environment.schedule(definition.sweepIntervalMs(), this::sweep);
         }
     }
 
     private void sweep() {
-        environment.schedule(definition.sweepIntervalMs(), this::sweep);
-        shards.values().forEach(ShardRuntime::tick);
+        isSweepScheduled = false;
+        if (!shards.isEmpty()) {
+            scheduleSweep();
+            shards.values().forEach(ShardRuntime::tick);
+            scheduleTick();
+        }
     }
 }

@@ -7,7 +7,6 @@ import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.Partition;
@@ -18,11 +17,13 @@ import org.slf4j.LoggerFactory;
 
 import java.util.Optional;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/// The environment of a coordinator on a running node, with one dedicated thread.
+/// The environment of a coordinator on a running node, with one dedicated thread, which starts with
+/// the first task.
 ///
 /// The tasks of clients wait in a [FairTaskQueue], and only one of them at a time in the thread's
 /// own queue. An owner's backlog therefore delays neither other owners nor commits and timers. The
@@ -39,10 +40,10 @@ public final class NodeCoordinatorEnvironment implements CoordinatorEnvironment,
     @GuardedBy("this")
     private final FairTaskQueue clientTasks = new FairTaskQueue();
 
-    /// @param name the name of the thread, without the prefix `weir-`
+    /// @param threads creates the thread
     /// @param mayExpire whether this node's wall clock is reliable enough to expire stored state
     public NodeCoordinatorEnvironment(
-            String name,
+            ThreadFactory threads,
             MetadataSource metadata,
             PartitionRegistry partitions,
             BooleanSupplier mayExpire) {
@@ -50,8 +51,7 @@ public final class NodeCoordinatorEnvironment implements CoordinatorEnvironment,
         this.partitions = partitions;
         this.mayExpire = mayExpire;
         executor =
-                new ScheduledThreadPoolExecutor(
-                        1, new NamedThreadFactory(name), new ThreadPoolExecutor.DiscardPolicy());
+                new ScheduledThreadPoolExecutor(1, threads, new ThreadPoolExecutor.DiscardPolicy());
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 

@@ -14,7 +14,6 @@ import org.slf4j.LoggerFactory;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.function.Consumer;
 
 /// Runs the [CoordinatorShard] of one partition for one leader epoch. It replays the log, then
@@ -29,6 +28,12 @@ final class ShardRuntime<
 
     /// The minimum interval between loads that end in an exception, which is likely to recur.
     private static final long RELOAD_INTERVAL_MS = 1_000;
+
+    /// The interval between attempts to load a shard that does not fit the heap.
+    static final long OVERSIZED_RELOAD_INTERVAL_MS = 30_000;
+
+    /// Smaller changes of the shard's size are not passed to the limiter, which all threads share.
+    private static final long SIZE_STEP_BYTES = 16 << 10;
 
     private enum State {
         REPLAYING,
@@ -48,6 +53,14 @@ final class ShardRuntime<
     private final CoordinatorLog<R> log;
     private final long startedAtMs;
     private final Map<Long, CoordinatorListener<F>> listeners = new HashMap<>();
+    private final String topicName;
+    private final CoordinatorRuntime.Shared shared;
+    private final DiskReserveShare ampleDiskShare = new DiskReserveShare();
+
+    /// The share that the shard charges, and the lock under which it runs.
+    private DiskReserveShare diskShare = ampleDiskShare;
+
+    private long countedBytes;
     private State state = State.REPLAYING;
     private long metadataOffset;
     private long reloadAtMs = Long.MIN_VALUE;
@@ -60,9 +73,12 @@ final class ShardRuntime<
     ShardRuntime(
             CoordinatorRuntime.Definition<S, F, R> definition,
             CoordinatorEnvironment environment,
+            CoordinatorRuntime.Shared shared,
             Partition partition,
             int leaderEpoch,
             Runnable requestTick) {
+        this.topicName = definition.topic().name();
+        this.shared = shared;
         this.environment = environment;
         this.id = partition.id();
         this.leaderEpoch = leaderEpoch;
@@ -101,12 +117,34 @@ final class ShardRuntime<
 
     @Override
     public void onRecord(CoordinatorRecordCodec.Stored<R> stored) {
+        if (isClosed()) {
+            return;
+        }
         shard.replay(stored.record());
         metadataOffset = Math.max(metadataOffset, stored.metadataOffset());
+        if (!countSize()) {
+            shared.loadLimiter().reportRefusal(id, topicName);
+            reloadAtMs = environment.now().nowMs() + OVERSIZED_RELOAD_INTERVAL_MS;
+            onFailure("its state does not fit the heap; increase WEIR_HEAP");
+        }
+    }
+
+    /// Returns `false` if the shard has grown and the node's coordinators are above their limit.
+    private boolean countSize() {
+        long changeBytes = shard.usedBytes() - countedBytes;
+        if (Math.abs(changeBytes) < SIZE_STEP_BYTES) {
+            return true;
+        }
+        countedBytes += changeBytes;
+        return shared.loadLimiter().add(changeBytes) || changeBytes < 0;
     }
 
     @Override
     public void onReplayed(int lastEpoch) {
+        if (isClosed()) {
+            return;
+        }
+        shared.loadLimiter().clearRefusal(id);
         shard.onReplayed(lastEpoch);
         state = State.AWAITING_METADATA;
         applyLatestImage();
@@ -128,21 +166,17 @@ final class ShardRuntime<
     }
 
     /// @param callId the id of the stream or call whose listener receives the effects
-    /// @param diskShares the coordinator's shares by data directory; gains an entry if needed
-    void submit(
-            long callId,
-            E event,
-            CoordinatorListener<F> listener,
-            Map<UUID, DiskReserveShare> diskShares) {
+    void submit(long callId, E event, CoordinatorListener<F> listener) {
         if (shard.isDisconnect(event)) {
             listeners.remove(callId);
         } else {
             listeners.put(callId, listener);
         }
-        var headroom = log.diskHeadroom();
-        var share = diskShares.computeIfAbsent(headroom.directoryId(), _ -> new DiskReserveShare());
-        share.update(headroom.followerBytes(), headroom.leaderBytes(), environment.now().nowMs());
-        shard.setDiskShare(share);
+        diskShare =
+                shared.diskShares()
+                        .find(log.diskHeadroom(), () -> environment.now().nowMs())
+                        .orElse(ampleDiskShare);
+        shard.setDiskShare(diskShare);
         decide(time -> shard.handle(event, time));
         requestTick.run();
     }
@@ -170,16 +204,24 @@ final class ShardRuntime<
         runUnlessClosed(
                 () -> {
                     var time = environment.now();
-                    input.accept(time);
+                    var share = diskShare;
+                    synchronized (share) {
+                        input.accept(time);
+                    }
                     shard.takeImmediateEffects().forEach(this::deliver);
                     if (inFlight == null) {
                         drain(time);
                     }
+                    var _ = countSize();
                 });
     }
 
     private void drain(CoordinatorTimestamp time) {
-        var result = shard.drain(time);
+        CoordinatorShard.Result<F, R> result;
+        var share = diskShare;
+        synchronized (share) {
+            result = shard.drain(time);
+        }
         var records = result.records();
         if (records.isEmpty()) {
             result.onCommitted(time).forEach(this::deliver);
@@ -248,6 +290,7 @@ final class ShardRuntime<
         if (!isClosed()) {
             state = State.CLOSED;
             tryRun(shard::close);
+            var _ = shared.loadLimiter().add(-countedBytes);
             listeners.values().forEach(listener -> tryRun(listener::onNotCoordinator));
             listeners.clear();
         }

@@ -115,7 +115,9 @@ public final class GroupApiErrors {
             case GROUP_FULL ->
                     ApiError.of(
                             ErrorReason.GROUP_FULL,
-                            name + " has reached the maximum number of members");
+                            name
+                                    + " has reached the maximum number of members; increase"
+                                    + " group.max.size");
             case COORDINATOR_FULL -> outOfMemory(group, "see 'weir cluster health'");
             // Clients of both protocols retry every group request after this reason.
             case DISK_RESERVE_LOW ->
@@ -161,7 +163,7 @@ public final class GroupApiErrors {
                         + MessageSanitizer.quote(group)
                         + " has no memory for more groups, members or offsets of this client ("
                         + usage
-                        + "); delete unused groups, or increase WEIR_HEAP");
+                        + "); delete unused groups, add nodes, or increase WEIR_HEAP");
     }
 
     /// Checks that a commit names a transactional id .

@@ -2,9 +2,10 @@
 package dev.weir.broker.group;
 
 import dev.weir.broker.coordinator.CoordinatorListener;
+import dev.weir.broker.coordinator.CoordinatorPool;
 import dev.weir.broker.coordinator.CoordinatorRuntime;
+import dev.weir.broker.coordinator.CoordinatorThreads;
 import dev.weir.broker.coordinator.CoordinatorTopic;
-import dev.weir.broker.coordinator.NodeCoordinatorEnvironment;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.group.core.GroupCoordinatorSettings;
 import dev.weir.broker.group.core.GroupCoordinatorShard;
@@ -23,20 +24,19 @@ import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.TransactionMessage;
-import dev.weir.replica.storage.PartitionRegistry;
 
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /// Coordinates the consumer groups whose `__consumer_offsets` partition this node leads, on a
-/// [CoordinatorRuntime].
+/// [CoordinatorPool].
 ///
-/// Thread-safe. All work and all listener calls run on one dedicated thread. One thread is enough
-/// because the records that members consume do not pass through it.
+/// Thread-safe. All work and all listener calls for a group run on the thread of its partition. The
+/// records that members consume do not pass through these threads.
 public final class GroupCoordinator implements AutoCloseable {
 
     /// The topic that stores group state and committed offsets. Its name is the same as in Kafka.
@@ -51,36 +51,27 @@ public final class GroupCoordinator implements AutoCloseable {
     /// The interval between scans for expired offsets.
     private static final long EXPIRY_CHECK_INTERVAL_MS = 10 * 60 * 1000L;
 
-    private static final long USAGE_INTERVAL_MS = 2_000;
-
-    private final NodeCoordinatorEnvironment environment;
-    private final CoordinatorRuntime<GroupCoordinatorShard, Input, GroupEffect, GroupStateRecord>
-            runtime;
+    private final CoordinatorPool<GroupCoordinatorShard, Input, GroupEffect, GroupStateRecord> pool;
     private final ImageSubscription subscription;
-    private final int nodeId;
-    private final MetadataSource metadata;
+
     private final NodeGroupMemory memory;
 
     /// Creates the coordinator and subscribes to metadata changes.
     ///
     /// @param nodeId this node's id
-    /// @param partitions this node's replicas
-    /// @param memory has a budget for each partition of [#OFFSETS_TOPIC]; the coordinator samples
-    ///   it every few seconds
-    /// @param mayExpire whether this node's wall clock is reliable enough to expire offsets
+    /// @param memory has a budget for each partition of [#OFFSETS_TOPIC]; the coordinator updates
+    ///   its usage a few seconds after a change
     /// @param transactions carries the messages to transaction coordinators
     public GroupCoordinator(
             int nodeId,
             MetadataSource metadata,
-            PartitionRegistry partitions,
+            CoordinatorThreads threads,
             GroupCoordinatorSettings settings,
             NodeGroupMemory memory,
-            BooleanSupplier mayExpire,
             TransactionChannel transactions) {
-        this.nodeId = nodeId;
-        this.metadata = metadata;
+
         this.memory = memory;
-        environment = new NodeCoordinatorEnvironment("groups", metadata, partitions, mayExpire);
+
         var definition =
                 new CoordinatorRuntime.Definition<>(
                         OFFSETS_TOPIC,
@@ -94,17 +85,23 @@ public final class GroupCoordinator implements AutoCloseable {
                         (GroupEffect effect) ->
                                 transactions.send(((GroupEffect.SendMessage) effect).message()),
                         EXPIRY_CHECK_INTERVAL_MS);
-        runtime = new CoordinatorRuntime<>(nodeId, definition, environment);
-        subscription = metadata.subscribe(runtime);
-        environment.schedule(USAGE_INTERVAL_MS, this::sampleUsage);
+        pool =
+                new CoordinatorPool<>(
+                        nodeId,
+                        "groups",
+                        OFFSETS_TOPIC.partitionCount(),
+                        threads,
+                        _ -> definition,
+                        this::sampleUsage);
+        subscription = metadata.subscribe(pool);
     }
 
     private void sampleUsage() {
-        environment.schedule(USAGE_INTERVAL_MS, this::sampleUsage);
-        memory.sample(
-                OFFSETS_TOPIC.partitions(metadata.image()).stream()
-                        .filter(partition -> partition.leader().equals(OptionalInt.of(nodeId)))
-                        .count());
+        var _ = pool.readLoaded(GroupCoordinatorShard::usage).thenAccept(memory::onSample);
+    }
+
+    private static int partitionOf(String group) {
+        return CoordinatorTopic.partitionOf(group, OFFSETS_TOPIC.partitionCount());
     }
 
     /// Returns the API error for a rejection. Only a listener may call this, because it reads the
@@ -115,7 +112,7 @@ public final class GroupCoordinator implements AutoCloseable {
         if (rejection != GroupError.COORDINATOR_FULL) {
             return GroupApiErrors.of(rejection, group);
         }
-        int partition = CoordinatorTopic.partitionOf(group, OFFSETS_TOPIC.partitionCount());
+        int partition = partitionOf(group);
         return GroupApiErrors.outOfMemory(
                 group,
                 "in partition %d of %s, %s"
@@ -127,7 +124,7 @@ public final class GroupCoordinator implements AutoCloseable {
 
     /// Returns a new, unique id for a stream or call.
     public long nextCallId() {
-        return runtime.nextCallId();
+        return pool.nextCallId();
     }
 
     /// Submits an event for a group to the coordinator thread.
@@ -142,12 +139,13 @@ public final class GroupCoordinator implements AutoCloseable {
             long callId,
             GroupEvent event,
             CoordinatorListener<GroupEffect> listener) {
-        runtime.submitInTurn(
-                owner,
-                topic -> CoordinatorTopic.partitionOf(group, topic),
-                callId,
-                new Input(group, event, owner),
-                listener);
+        pool.runtimeOf(partitionOf(group))
+                .submitInTurn(
+                        owner,
+                        topic -> CoordinatorTopic.partitionOf(group, topic),
+                        callId,
+                        new Input(group, event, owner),
+                        listener);
     }
 
     /// Like [#submit], for a call; see [CoordinatorRuntime#submitWhenLoaded].
@@ -156,39 +154,45 @@ public final class GroupCoordinator implements AutoCloseable {
             long callId,
             Input input,
             CoordinatorListener<GroupEffect> listener) {
-        runtime.submitWhenLoaded(
-                sender,
-                topic -> CoordinatorTopic.partitionOf(input.group(), topic),
-                callId,
-                input,
-                listener);
+        pool.runtimeOf(partitionOf(input.group()))
+                .submitWhenLoaded(
+                        sender,
+                        topic -> CoordinatorTopic.partitionOf(input.group(), topic),
+                        callId,
+                        input,
+                        listener);
     }
 
     /// Passes a transaction coordinator's message to the shard of its participant, a partition of
     /// [#OFFSETS_TOPIC]. It is dropped unless this node leads that partition.
     public void onTransactionMessage(TransactionMessage.ToParticipant message) {
-        runtime.submit(
-                _ -> message.participant(),
-                GroupEffect.NO_CALL,
-                Input.of(message),
-                new CoordinatorListener<>() {
-                    @Override
-                    public void onEffect(GroupEffect effect) {}
+        pool.runtimeOf(message.participant().partition())
+                .submit(
+                        _ -> message.participant(),
+                        GroupEffect.NO_CALL,
+                        Input.of(message),
+                        new CoordinatorListener<>() {
+                            @Override
+                            public void onEffect(GroupEffect effect) {}
 
-                    @Override
-                    public void onNotCoordinator() {}
-                });
+                            @Override
+                            public void onNotCoordinator() {}
+                        });
     }
 
     /// Returns snapshots of all groups that this node coordinates, or empty while some of them are
     /// still loading.
     public CompletableFuture<Optional<List<GroupSnapshot>>> groups() {
-        return groupsFor(ResourceOwner.SYSTEM);
+        return groupsFor(ResourceOwner.SYSTEM, _ -> true, group -> group);
     }
 
-    /// Like [#groups], in the turn of a client.
-    CompletableFuture<Optional<List<GroupSnapshot>>> groupsFor(ResourceOwner sender) {
-        return runtime.readAll(sender, GroupCoordinatorShard::groups);
+    /// Like [#groups], in the turn of a client; see [GroupCoordinatorShard#groups(Predicate,
+    /// Function)].
+    <T> CompletableFuture<Optional<List<T>>> groupsFor(
+            ResourceOwner sender,
+            Predicate<String> isSelected,
+            Function<GroupSnapshot, T> summarize) {
+        return pool.readAll(sender, shard -> shard.groups(isSelected, summarize));
     }
 
     /// Stops coordinating all groups. Open streams and calls are notified that this node is no
@@ -196,7 +200,6 @@ public final class GroupCoordinator implements AutoCloseable {
     @Override
     public void close() {
         subscription.close();
-        runtime.close();
-        environment.close();
+        pool.close();
     }
 }

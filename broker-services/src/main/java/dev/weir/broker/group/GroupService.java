@@ -119,15 +119,11 @@ public final class GroupService {
         Supplier<ApiException> loading =
                 () -> new ApiException(GroupApiErrors.coordinatorUnavailable(router.nodeId()));
         return router.coordinator()
-                .groupsFor(caller.owner())
-                .thenApply(groups -> groups.orElseThrow(loading).stream())
-                .thenApply(
-                        groups ->
-                                groups.filter(
-                                        each ->
-                                                router.access()
-                                                        .mayDescribeGroup(caller, each.name())))
-                .thenApply(groups -> groups.map(summarize).toList());
+                .groupsFor(
+                        caller.owner(),
+                        name -> router.access().mayDescribeGroup(caller, name),
+                        summarize)
+                .thenApply(groups -> groups.orElseThrow(loading));
     }
 
     /// Describes a group, without the topics that the caller may not describe. The node that

@@ -18,6 +18,7 @@ import dev.weir.metadata.image.BrokerState;
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +54,9 @@ public final class ClusterStatusCollector {
     /// The report timeout for fenced nodes. They are queried for their problems, but most of them
     /// are down.
     private static final long FENCED_TIMEOUT_MS = 500;
+
+    /// The heap for the lag histories of all groups. With many groups, the histories are shorter.
+    private static final long TRENDS_BYTES = Runtime.getRuntime().maxMemory() / 64;
 
     /// The controller and the unfenced nodes, which determine the reports that a status must
     /// include.
@@ -258,7 +262,7 @@ public final class ClusterStatusCollector {
                 .thenApply(
                         _ -> {
                             synchronized (this) {
-                                timestamps = Map.copyOf(known);
+                                timestamps = new HashMap<>(known);
                             }
                             return ClusterStatus.of(reports, known, System.currentTimeMillis());
                         });
@@ -287,6 +291,7 @@ public final class ClusterStatusCollector {
         latest = clusterStatus;
         collectedAtMs = StreamTimer.nowMs();
         var next = new HashMap<String, LagTrend>();
+        long bytesPerGroup = TRENDS_BYTES / Math.max(1, clusterStatus.groups().size());
         clusterStatus
                 .groups()
                 .forEach(
@@ -294,8 +299,9 @@ public final class ClusterStatusCollector {
                                 next.put(
                                         name,
                                         trends.getOrDefault(name, LagTrend.NONE)
-                                                .with(group, clusterStatus.atMs())));
-        trends = Map.copyOf(next);
+                                                .with(group, clusterStatus.atMs(), bytesPerGroup)));
+        // Map.copyOf probes linearly, which takes quadratic time for similar names.
+        trends = Collections.unmodifiableMap(next);
     }
 
     /// Makes the leaders open idle logs in which groups have committed offsets, so that the next

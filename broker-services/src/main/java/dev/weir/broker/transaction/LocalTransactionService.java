@@ -319,11 +319,13 @@ public final class LocalTransactionService {
                         caller.owner(),
                         shard ->
                                 shard.snapshotsAfter(
-                                        filter.afterId(),
-                                        filter.maxCount(),
-                                        snapshot ->
-                                                filter.matches(summary(snapshot, wallMs))
-                                                        && mayDescribe(snapshot, caller)))
+                                                filter.afterId(),
+                                                filter.minOpenForMs().isPresent(),
+                                                id -> access.mayDescribeTransactionalId(caller, id))
+                                        .map(snapshot -> summary(snapshot, wallMs))
+                                        .filter(filter::matches)
+                                        .limit(filter.maxCount())
+                                        .toList())
                 .thenApply(
                         found ->
                                 found.orElseThrow(
@@ -331,11 +333,7 @@ public final class LocalTransactionService {
                                                 new ApiException(
                                                         TransactionErrors.coordinatorUnavailable(
                                                                 nodeId()))))
-                .thenApply(
-                        snapshots ->
-                                filter.page(
-                                        snapshots.stream()
-                                                .map(snapshot -> summary(snapshot, wallMs))));
+                .thenApply(found -> filter.page(found.stream()));
     }
 
     private TransactionDetails summary(TransactionSnapshot snapshot, long wallMs) {

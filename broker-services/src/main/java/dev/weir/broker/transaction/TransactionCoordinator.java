@@ -5,9 +5,10 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.coordinator.CoordinatorEnvironment;
 import dev.weir.broker.coordinator.CoordinatorListener;
+import dev.weir.broker.coordinator.CoordinatorPool;
 import dev.weir.broker.coordinator.CoordinatorRuntime;
+import dev.weir.broker.coordinator.CoordinatorThreads;
 import dev.weir.broker.coordinator.CoordinatorTopic;
-import dev.weir.broker.coordinator.NodeCoordinatorEnvironment;
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.transaction.core.TransactionEffect;
 import dev.weir.broker.transaction.core.TransactionEvent;
@@ -36,6 +37,7 @@ import org.slf4j.LoggerFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -45,9 +47,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Coordinates the transactional ids whose `__transaction_state` partition this node leads, on a
-/// [CoordinatorRuntime]. The runtime and its thread are created when the topic first exists.
+/// [CoordinatorPool]. The pool is created when the topic first exists.
 ///
-/// Thread-safe; never blocks. Results complete on the coordinator thread.
+/// Thread-safe; never blocks. Results complete on a coordinator thread.
 public final class TransactionCoordinator implements ImageListener, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(TransactionCoordinator.class);
@@ -69,10 +71,8 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
     /// and one client can have at least 2,000.
     static final int MAX_CALLS_PER_SHARD = 2_700;
 
-    /// The backlog of the coordinator thread above which messages are dropped.
+    /// The backlog of a coordinator thread above which messages are dropped.
     private static final int MAX_QUEUED_TASKS = 20_000;
-
-    private static final long STATISTICS_INTERVAL_MS = 2_000;
 
     private static final CoordinatorListener<TransactionEffect> NO_LISTENER =
             new CoordinatorListener<>() {
@@ -84,17 +84,16 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
             };
 
     private record Running(
-            NodeCoordinatorEnvironment environment,
-            CoordinatorRuntime<
+            CoordinatorPool<
                             TransactionShard,
                             TransactionEvent,
                             TransactionEffect,
                             TransactionRecord>
-                    runtime) {}
+                    pool) {}
 
     private final int nodeId;
     private final Supplier<ClusterImage> image;
-    private final Supplier<NodeCoordinatorEnvironment> newEnvironment;
+    private final CoordinatorThreads threads;
     private final TransactionSettings settings;
     private final Consumer<List<TransactionMessage.ToParticipant>> sender;
     private final TransactionMonitor monitor;
@@ -113,24 +112,21 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
     @GuardedBy("this")
     private boolean isClosed;
 
-    /// The messages of the current task. Used only on the coordinator thread.
-    private List<TransactionMessage.ToParticipant> outbox = new ArrayList<>();
-
     /// Creates the coordinator. The owner must subscribe it to metadata changes.
     ///
     /// @param nodeId this node's id
     /// @param image supplies the latest metadata image
-    /// @param sender sends messages to participants, on the coordinator thread; must not block
+    /// @param sender sends messages to participants, on any coordinator thread; must not block
     public TransactionCoordinator(
             int nodeId,
             Supplier<ClusterImage> image,
-            Supplier<NodeCoordinatorEnvironment> newEnvironment,
+            CoordinatorThreads threads,
             TransactionSettings settings,
             Consumer<List<TransactionMessage.ToParticipant>> sender,
             TransactionMonitor monitor) {
         this.nodeId = nodeId;
         this.image = image;
-        this.newEnvironment = newEnvironment;
+        this.threads = threads;
         this.settings = settings;
         this.sender = sender;
         this.monitor = monitor;
@@ -140,7 +136,7 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
     public void onSnapshot(ClusterImage latest) {
         var current = runningAt(latest);
         if (current != null) {
-            current.runtime.onSnapshot(latest);
+            current.pool.onSnapshot(latest);
         }
     }
 
@@ -156,63 +152,44 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
 
     private synchronized @Nullable Running start(ClusterImage latest) {
         if (running == null && !isClosed) {
-            var environment = newEnvironment.get();
-            var definition =
-                    new CoordinatorRuntime.Definition<>(
-                            STATE_TOPIC,
-                            new TransactionRecordCodec(),
-                            (id, _) -> new TransactionShard(id.partition(), settings),
-                            (TransactionEffect effect) -> onEffect(effect, environment),
-                            settings.expiryScanIntervalMs());
             var started =
                     new Running(
-                            environment, new CoordinatorRuntime<>(nodeId, definition, environment));
-            started.runtime.onSnapshot(latest);
+                            new CoordinatorPool<>(
+                                    nodeId,
+                                    "transactions",
+                                    STATE_TOPIC.partitionCount(),
+                                    threads,
+                                    this::definition,
+                                    this::sampleStatistics));
             running = started;
-            environment.execute(() -> sampleStatistics(started));
+            started.pool.onSnapshot(latest);
         }
         return running;
     }
 
-    private void onEffect(TransactionEffect effect, CoordinatorEnvironment environment) {
-        switch (effect) {
-            case TransactionEffect.Send(var message) -> {
-                if (outbox.isEmpty()) {
-                    environment.execute(this::sendOutbox);
-                }
-                outbox.add(message);
-            }
-            case TransactionEffect.Decided decision -> monitor.onDecided(decision);
-            case TransactionEffect.Response response ->
-                    LOG.warn("Dropped a response without a call: {}", response);
-        }
+    private CoordinatorRuntime.Definition<TransactionShard, TransactionEffect, TransactionRecord>
+            definition(CoordinatorEnvironment environment) {
+        return new CoordinatorRuntime.Definition<>(
+                STATE_TOPIC,
+                new TransactionRecordCodec(),
+                (id, _) -> new TransactionShard(id.partition(), settings),
+                new Outbox(environment)::onEffect,
+                settings.expiryScanIntervalMs());
     }
 
-    private void sampleStatistics(Running current) {
-        current.environment.schedule(STATISTICS_INTERVAL_MS, () -> sampleStatistics(current));
-        // While a shard is loading, the previous sample stays valid.
+    private void sampleStatistics() {
+        var pool = Objects.requireNonNull(running).pool;
+        // While a shard is loading, the previous statistics stay valid.
         var _ =
-                current.runtime
-                        .readAll(shard -> List.of(shard.statistics()))
-                        .thenApply(
-                                shards ->
-                                        shards.map(
-                                                all ->
-                                                        all.stream()
-                                                                .reduce(
-                                                                        TransactionStatistics.EMPTY,
-                                                                        TransactionStatistics
-                                                                                ::plus)))
-                        .thenAccept(
-                                total ->
-                                        total.ifPresent(
-                                                each ->
-                                                        monitor.onStatistics(
-                                                                each, System.currentTimeMillis())));
-        var _ =
-                current.runtime
-                        .readAll(shard -> List.of(shard.usage()))
-                        .thenAccept(shards -> shards.ifPresent(all -> shardUsage = all));
+                pool.readAll(ResourceOwner.SYSTEM, shard -> List.of(shard.statistics()))
+                        .thenAccept(shards -> shards.ifPresent(this::report));
+        var _ = pool.readLoaded(TransactionShard::usage).thenAccept(shards -> shardUsage = shards);
+    }
+
+    private void report(List<TransactionStatistics> shards) {
+        monitor.onStatistics(
+                shards.stream().reduce(TransactionStatistics.EMPTY, TransactionStatistics::plus),
+                System.currentTimeMillis());
     }
 
     /// Returns the memory of this node's transactional ids and its largest owners, as of the last
@@ -221,14 +198,10 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
         var shards = shardUsage;
         return ResourceUsage.sum(
                 TransactionShard.RESOURCE,
-                settings.maxShardBytes() * Math.max(1, shards.size()),
+                Math.max(
+                        settings.maxShardBytes(),
+                        shards.stream().mapToLong(ResourceUsage::limitBytes).sum()),
                 shards);
-    }
-
-    private void sendOutbox() {
-        var messages = outbox;
-        outbox = new ArrayList<>();
-        sender.accept(messages);
     }
 
     /// Submits a request to the shard of a partition of [#STATE_TOPIC].
@@ -241,42 +214,46 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
         if (current == null) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        long callId = current.runtime.nextCallId();
+        long callId = current.pool.nextCallId();
         var request = event.apply(callId);
         var call = new Call(openCalls.get(shard), owner);
         if (!call.tryOpen()) {
             return CompletableFuture.completedFuture(
                     Optional.of(new TransactionResult.Overloaded("waiting requests")));
         }
-        current.runtime.submitWhenLoaded(
-                owner,
-                topic -> new TopicIdPartition(topic.topicId(), shard),
-                callId,
-                request,
-                call);
+        current.pool
+                .runtimeOf(shard)
+                .submitWhenLoaded(
+                        owner,
+                        topic -> new TopicIdPartition(topic.topicId(), shard),
+                        callId,
+                        request,
+                        call);
         return call.result;
     }
 
     /// Delivers a participant's message. It is dropped unless this node is its coordinator.
     public void onMessage(TransactionMessage.ToCoordinator message) {
         var current = running;
-        if (current != null && current.environment.queuedTasks() < MAX_QUEUED_TASKS) {
-            int shard = TransactionalProducerIds.shardOf(message.producerId());
-            current.runtime.submit(
-                    topic -> new TopicIdPartition(topic.topicId(), shard),
-                    CoordinatorShard.Effect.NO_CALL,
-                    new TransactionEvent.MessageReceived(message),
-                    NO_LISTENER);
+        int shard = TransactionalProducerIds.shardOf(message.producerId());
+        if (current != null && current.pool.queuedTasks(shard) < MAX_QUEUED_TASKS) {
+            current.pool
+                    .runtimeOf(shard)
+                    .submit(
+                            topic -> new TopicIdPartition(topic.topicId(), shard),
+                            CoordinatorShard.Effect.NO_CALL,
+                            new TransactionEvent.MessageReceived(message),
+                            NO_LISTENER);
         }
     }
 
-    /// Runs a query on each shard of this node; see [CoordinatorRuntime#readAll].
+    /// Runs a query on each shard of this node; see [CoordinatorPool#readAll].
     <T> CompletableFuture<Optional<List<T>>> readAll(
             ResourceOwner owner, Function<TransactionShard, List<T>> query) {
         var current = runningAt(image.get());
         return current == null
                 ? CompletableFuture.completedFuture(Optional.of(List.of()))
-                : current.runtime.readAll(owner, query);
+                : current.pool.readAll(owner, query);
     }
 
     /// Stops coordinating. Open calls are notified that this node is no longer the coordinator.
@@ -285,8 +262,37 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
         isClosed = true;
         var current = running;
         if (current != null) {
-            current.runtime.close();
-            current.environment.close();
+            current.pool.close();
+        }
+    }
+
+    /// Sends the messages of one task together. Each coordinator thread has its own.
+    private final class Outbox {
+        private final CoordinatorEnvironment environment;
+        private List<TransactionMessage.ToParticipant> messages = new ArrayList<>();
+
+        Outbox(CoordinatorEnvironment environment) {
+            this.environment = environment;
+        }
+
+        void onEffect(TransactionEffect effect) {
+            switch (effect) {
+                case TransactionEffect.Send(var message) -> {
+                    if (messages.isEmpty()) {
+                        environment.execute(this::send);
+                    }
+                    messages.add(message);
+                }
+                case TransactionEffect.Decided decision -> monitor.onDecided(decision);
+                case TransactionEffect.Response response ->
+                        LOG.warn("Dropped a response without a call: {}", response);
+            }
+        }
+
+        private void send() {
+            var sent = messages;
+            messages = new ArrayList<>();
+            sender.accept(sent);
         }
     }
 

@@ -3,6 +3,9 @@ package dev.weir.broker.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.problem.NodeProblemRegistry;
+import dev.weir.broker.problem.core.HealthCode;
+import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
@@ -41,6 +44,9 @@ class CoordinatorRuntimeTest {
     private final ManualEnvironment environment = new ManualEnvironment();
     private final List<CounterShard> shards = new ArrayList<>();
     private final List<CounterShard.Total> sent = new ArrayList<>();
+    private final NodeProblemRegistry problems = new NodeProblemRegistry();
+    private final ShardLoadLimiter loadLimiter = new ShardLoadLimiter(1_000_000, problems);
+    private int wakeUps;
     private long resetAfterMs;
     private int epoch;
 
@@ -50,7 +56,10 @@ class CoordinatorRuntimeTest {
                             NODE,
                             new CoordinatorRuntime.Definition<>(
                                     TOPIC, CounterShard.CODEC, this::newShard, sent::add, 600_000),
-                            environment);
+                            environment,
+                            _ -> true,
+                            new CoordinatorRuntime.Shared(
+                                    new DiskReserveShares(), loadLimiter, _ -> wakeUps++));
 
     /// Records what a stream or call receives.
     private static final class Client implements CoordinatorListener<CounterShard.Total> {
@@ -432,6 +441,59 @@ class CoordinatorRuntimeTest {
 
         assertThat(stream.received).containsExactly(0L, NOT_COORDINATOR);
         assertThat(shards.getFirst().closeCount()).isOne();
+    }
+
+    @Test
+    void sleepsUntilTheNextDeadline() {
+        resetAfterMs = 45_000;
+        createTopic();
+        environment.runFor(100);
+        wakeUps = 0;
+
+        environment.runFor(44_899);
+        assertThat(wakeUps).isZero();
+        environment.runFor(1);
+        assertThat(environment.appendsInFlight()).isOne();
+    }
+
+    @Test
+    void nodeThatLeadsNoPartitionSchedulesNothing() {
+        apply(
+                new TopicCreated(TOPIC_ID, TOPIC.name()),
+                new PartitionCreated(TOPIC_ID, 0, ledBy(OTHER_NODE)));
+
+        assertThat(wakeUps).isZero();
+        assertThat(environment.scheduledTasks()).isZero();
+    }
+
+    @Test
+    void shardThatDoesNotFitTheHeapIsReportedAndLoadedWhenThereIsMemory() {
+        assertThat(loadLimiter.add(500_000)).isTrue();
+        store(600_000, 0);
+        createTopic();
+
+        assertThat(add(0).received).containsExactly(NOT_COORDINATOR);
+        assertThat(problems.current())
+                .extracting(NodeProblem::code)
+                .containsExactly(HealthCode.COORDINATOR_STATE_TOO_LARGE);
+
+        assertThat(loadLimiter.add(-500_000)).isTrue();
+        environment.runFor(ShardRuntime.OVERSIZED_RELOAD_INTERVAL_MS + 100);
+        assertThat(add(0).received).containsExactly(600_000L);
+        assertThat(problems.current()).isEmpty();
+        elect(NODE);
+        assertThat(add(0).received)
+                .as("after the memory of the old shard is released")
+                .containsExactly(600_000L);
+    }
+
+    @Test
+    void oversizedShardIsNotReportedByItsFormerLeader() {
+        store(2_000_000, 0);
+        createTopic();
+        elect(OTHER_NODE);
+
+        assertThat(problems.current()).isEmpty();
     }
 
     private CounterShard newShard(TopicIdPartition partition, int leaderEpoch) {

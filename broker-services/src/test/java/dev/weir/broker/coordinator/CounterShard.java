@@ -132,6 +132,12 @@ final class CounterShard implements CoordinatorShard<CounterShard.Add, CounterSh
         return changes;
     }
 
+    /// The counter stands for the size of the shard.
+    @Override
+    public long usedBytes() {
+        return total;
+    }
+
     @Override
     public void close() {
         closeCount++;

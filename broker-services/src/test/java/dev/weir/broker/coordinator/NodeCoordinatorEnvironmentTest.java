@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.common.ResourceOwner;
+import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.replica.storage.PartitionRegistry;
 
 import org.junit.jupiter.api.AfterEach;
@@ -27,7 +28,7 @@ class NodeCoordinatorEnvironmentTest {
 
     private final NodeCoordinatorEnvironment environment =
             new NodeCoordinatorEnvironment(
-                    "test",
+                    new NamedThreadFactory("test"),
                     unused(MetadataSource.class),
                     unused(PartitionRegistry.class),
                     () -> true);

@@ -5,7 +5,9 @@ import static dev.weir.common.ResourceOwner.SYSTEM;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.coordinator.CoordinatorThreads;
 import dev.weir.broker.coordinator.NodeCoordinatorEnvironment;
+import dev.weir.broker.coordinator.ShardLoadLimiter;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metrics.NodeMetrics;
 import dev.weir.broker.problem.NodeProblemRegistry;
@@ -17,6 +19,7 @@ import dev.weir.broker.transaction.core.TransactionSettings;
 import dev.weir.broker.transaction.core.TransactionShard;
 import dev.weir.broker.transaction.core.TransactionStatistics;
 import dev.weir.common.ResourceOwner;
+import dev.weir.mailbox.NamedThreadFactory;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.TopicCreated;
@@ -31,7 +34,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// Tests when the coordinator starts, its limit on calls, and the health findings.
@@ -41,10 +43,13 @@ class TransactionCoordinatorTest {
 
     @Test
     void noThreadIsCreatedBeforeTheTopicExists() {
-        Supplier<NodeCoordinatorEnvironment> forbidden =
-                () -> {
-                    throw new AssertionError("the thread was created");
-                };
+        var forbidden =
+                new CoordinatorThreads(
+                        1,
+                        _ -> {
+                            throw new AssertionError("the thread was created");
+                        },
+                        ShardLoadLimiter.unlimited());
         var settings = new TransactionSettings(1_000, TransactionSettings.MAX_EPOCH, 1_000);
         try (var metrics = new NodeMetrics();
                 var coordinator =
@@ -79,7 +84,7 @@ class TransactionCoordinatorTest {
                                         TopicNameValidator.TRANSACTION_STATE_TOPIC)));
         var environment =
                 new NodeCoordinatorEnvironment(
-                        "test",
+                        new NamedThreadFactory("test"),
                         returning(MetadataSource.class, image),
                         returning(PartitionRegistry.class, Optional.empty()),
                         () -> true);
@@ -92,7 +97,8 @@ class TransactionCoordinatorTest {
                         new TransactionCoordinator(
                                 1,
                                 () -> image,
-                                () -> environment,
+                                new CoordinatorThreads(
+                                        1, _ -> environment, ShardLoadLimiter.unlimited()),
                                 settings,
                                 _ -> {},
                                 new TransactionMonitor(metrics, problems))) {

@@ -16,6 +16,8 @@ import dev.weir.broker.TestNodeSettings;
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.admin.ElectionPreviewService;
 import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.coordinator.CoordinatorThreads;
+import dev.weir.broker.coordinator.ShardLoadLimiter;
 import dev.weir.broker.explain.ExplainService;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.GroupRouter;
@@ -110,11 +112,15 @@ class UnreachableLeaderTest {
                         new GroupCoordinator(
                                 SELF,
                                 source,
-                                new EmptyPartitionRegistry(),
+                                new CoordinatorThreads(
+                                        1,
+                                        source,
+                                        new EmptyPartitionRegistry(),
+                                        () -> true,
+                                        ShardLoadLimiter.unlimited()),
                                 new GroupCoordinatorSettings(1, 1, 1, 1),
                                 new NodeGroupMemory(
                                         GroupCoordinator.OFFSETS_TOPIC.partitionCount(), 1 << 20),
-                                () -> true,
                                 TransactionChannel.NONE)) {
             var server =
                     InProcessServerBuilder.forName(name)

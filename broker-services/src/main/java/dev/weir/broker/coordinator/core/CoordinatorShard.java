@@ -99,6 +99,11 @@ public interface CoordinatorShard<E, F extends CoordinatorShard.Effect, R> {
         return List.of();
     }
 
+    /// Returns the estimated heap usage, in constant time. Also called during the replay.
+    default long usedBytes() {
+        return 0;
+    }
+
     /// Releases the shard's resources. Called once, possibly before [#onLoaded].
     void close();
 }

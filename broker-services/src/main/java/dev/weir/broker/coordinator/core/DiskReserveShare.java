@@ -23,7 +23,7 @@ import java.util.Map;
 /// - Its owner is *light*: request and usage together take at most 1/256 of what a leader can still
 ///   append, less a margin, or at most 8 KiB.
 ///
-/// Not thread-safe: used only on the coordinator thread.
+/// Not thread-safe: the runtime locks the instance while a shard that uses it runs.
 public final class DiskReserveShare {
 
     private static final int REQUEST_DIVISOR = 2;

@@ -86,6 +86,13 @@ final class Group {
         return footprint.owner();
     }
 
+    /// Returns the estimated heap usage of the records that were replayed so far.
+    long replayedBytes() {
+        return isBlank()
+                ? 0
+                : GroupHeapSizes.ofGroup(name) + contents.heapBytes() + classic.heapBytes();
+    }
+
     /// Stops counting the group's memory.
     void release() {
         footprint.release();
@@ -289,7 +296,8 @@ final class Group {
         return usesHeartbeats || !classic.isEmpty() ? Membership.HEARTBEATS : Membership.STREAMS;
     }
 
-    private boolean hasMembers() {
+    /// Returns whether the group has a member of any protocol, or a pending member id.
+    boolean hasMembers() {
         return !contents.members().isEmpty() || !classic.isEmpty();
     }
 
@@ -526,18 +534,20 @@ final class Group {
         consumers.expire(time, result);
         classic.expire(time.nowMs(), new ClassicOutputAdapter(name, contents, result));
         maybeTransitionToEmpty(before, time, result);
-        boolean isExpired =
-                !hasMembers()
-                        && !hasNoState()
-                        && !hasPendingOffsets()
-                        && time.mayExpire()
-                        && time.wallMs() - Math.max(contents.idleSinceMs(), offsetsDeletedAtMs)
-                                >= retentionMs();
-        if (isExpired) {
+        if (time.mayExpire() && time.wallMs() >= retentionEndMs()) {
             deleteState(result);
         }
         // Otherwise the caller of the next event would be credited with what has expired.
         footprint.update(hasNoState(), null);
+    }
+
+    /// Returns the wall-clock time from which [#expire] deletes the group, or [Long#MAX_VALUE].
+    long retentionEndMs() {
+        if (hasMembers() || hasNoState() || hasPendingOffsets()) {
+            return Long.MAX_VALUE;
+        }
+        long idleSinceMs = Math.max(contents.idleSinceMs(), offsetsDeletedAtMs);
+        return idleSinceMs + Math.min(retentionMs(), Long.MAX_VALUE - idleSinceMs);
     }
 
     /// Returns the monotonic time of the next membership deadline for [#expire], or

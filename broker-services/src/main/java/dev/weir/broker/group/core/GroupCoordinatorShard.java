@@ -4,8 +4,10 @@ package dev.weir.broker.group.core;
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.coordinator.core.DiskReserveShare;
+import dev.weir.broker.coordinator.core.ReferencedTopics;
 import dev.weir.broker.group.classic.core.ClassicRequest;
 import dev.weir.common.ResourceOwner;
+import dev.weir.common.ResourceUsage;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
@@ -20,6 +22,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// The deterministic state machine for all consumer groups stored in one `__consumer_offsets`
@@ -35,6 +39,15 @@ public final class GroupCoordinatorShard
     private final int leaderEpoch;
     private final LogConfirmation confirmation;
     private final SortedMap<String, Group> groups = new TreeMap<>();
+    private final GroupTimeouts timeouts = new GroupTimeouts(groups);
+    private final ReferencedTopics topicsWithOffsets = new ReferencedTopics();
+
+    /// The groups that had members at their last reconciliation.
+    private final SortedSet<String> groupsWithMembers = new TreeSet<>();
+
+    /// The size of the groups until they are loaded and charged to [#memory].
+    private long replayedBytes;
+
     private ClusterImage image = ClusterImage.EMPTY;
     private ConfigsImage configs = ConfigsImage.EMPTY;
     private long offsetsRetentionMs = Long.MAX_VALUE;
@@ -96,11 +109,33 @@ public final class GroupCoordinatorShard
     @Override
     public void replay(GroupStateRecord record) {
         var group = group(record.group());
+        replayedBytes -= group.replayedBytes();
         group.replay(record);
+        replayedBytes += group.replayedBytes();
+        trackTopic(record);
         if (group.isBlank()) {
             // The log may hold any number of deleted groups until it is compacted.
             groups.remove(record.group());
         }
+    }
+
+    private void trackTopic(GroupStateRecord record) {
+        switch (record) {
+            case GroupStateRecord.Owned(_, var change) -> trackTopic(change);
+            case GroupStateRecord.OffsetSaved(_, var id, _) -> topicsWithOffsets.add(id);
+            case GroupStateRecord.PendingOffsetSaved(_, var id, _, _) -> topicsWithOffsets.add(id);
+            default -> {}
+        }
+    }
+
+    @Override
+    public long usedBytes() {
+        return replayedBytes + memory.usedBytes();
+    }
+
+    /// Returns the memory of the groups and its largest owners.
+    public ResourceUsage usage() {
+        return memory.usage();
     }
 
     @Override
@@ -112,13 +147,17 @@ public final class GroupCoordinatorShard
     @Override
     public void close() {
         groups.values().forEach(Group::release);
+        groups.clear();
     }
 
     @Override
     public void onLoaded(ClusterImage current, CoordinatorTimestamp time) {
         configs = current.configs();
+        replayedBytes = 0;
+        memory.updateLimit(current);
         groups.values().removeIf(group -> group.hasNoState());
         groups.values().forEach(group -> group.onLoaded(time, pending));
+        dirtyGroups.addAll(groups.keySet());
         onMetadataChanged(current, time);
         if (groups.values().stream().anyMatch(Group::hasPendingOffsets)) {
             transactions(time).recover(groups, time);
@@ -127,7 +166,16 @@ public final class GroupCoordinatorShard
 
     /// Returns snapshots of all groups, sorted by name.
     public List<GroupSnapshot> groups() {
-        return groups.values().stream().map(group -> group.snapshot(image)).toList();
+        return groups(_ -> true, group -> group);
+    }
+
+    /// Returns a summary of each group with a selected name, sorted by name. Only one snapshot
+    /// exists at a time, because it is a copy of its group.
+    public <T> List<T> groups(Predicate<String> isSelected, Function<GroupSnapshot, T> summarize) {
+        return groups.entrySet().stream()
+                .filter(entry -> isSelected.test(entry.getKey()))
+                .map(entry -> summarize.apply(entry.getValue().snapshot(image)))
+                .toList();
     }
 
     @Override
@@ -187,11 +235,11 @@ public final class GroupCoordinatorShard
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // An unchanged set of ACLs keeps its identity.
+    @SuppressWarnings("ReferenceEquality") // An unchanged part of the image keeps its identity.
     public void onMetadataChanged(ClusterImage current, CoordinatorTimestamp time) {
         // ACLs determine which topics a member's pattern matches.
         boolean topicsChanged =
-                !current.topics().equals(image.topics())
+                current.topics() != image.topics()
                         || current.security().acls() != image.security().acls();
         if (!current.brokers().equals(image.brokers())) {
             var incarnations =
@@ -199,15 +247,22 @@ public final class GroupCoordinatorShard
                             .filter(broker -> !broker.isFenced())
                             .map(BrokerState::incarnation)
                             .collect(Collectors.toSet());
-            groups.values().forEach(group -> group.onBrokersChanged(incarnations, time));
+            dirtyGroups.addAll(groupsWithMembers);
+            dirtyGroups.forEach(name -> group(name).onBrokersChanged(incarnations, time));
         }
         image = current;
         configs = current.configs();
-        offsetsRetentionMs = settings.effectiveOffsetsRetentionMs(current);
+        long retentionMs = settings.effectiveOffsetsRetentionMs(current);
+        if (retentionMs != offsetsRetentionMs) {
+            offsetsRetentionMs = retentionMs;
+            timeouts.onChanged(groups.keySet());
+        }
         confirmation.onMetadataChanged(current);
         if (topicsChanged) {
-            groups.values().forEach(Group::onTopicsChanged);
-            dirtyGroups.addAll(groups.keySet());
+            memory.updateLimit(current);
+            dirtyGroups.addAll(
+                    topicsWithOffsets.removeDeleted(current) ? groups.keySet() : groupsWithMembers);
+            dirtyGroups.forEach(name -> group(name).onTopicsChanged());
         }
     }
 
@@ -217,10 +272,12 @@ public final class GroupCoordinatorShard
         if (transactions != null) {
             transactions.tick(time);
         }
-        for (var group : groups.values()) {
+        timeouts.onChanged(dirtyGroups);
+        for (var name : timeouts.due(time)) {
+            var group = group(name);
             change(group, () -> group.expire(time, pending));
+            dirtyGroups.add(name);
         }
-        dirtyGroups.addAll(groups.keySet());
     }
 
     /// Returns the monotonic time at which the next deadline of a member or transaction needs a
@@ -228,7 +285,8 @@ public final class GroupCoordinatorShard
     @Override
     public long deadlineMs() {
         long deadlineMs = transactions == null ? MemberSession.NEVER : transactions.deadlineMs();
-        return groups.values().stream().mapToLong(Group::deadlineMs).reduce(deadlineMs, Math::min);
+        timeouts.onChanged(dirtyGroups);
+        return Math.min(deadlineMs, timeouts.deadlineMs());
     }
 
     /// Runs a change of a group that no request causes directly.
@@ -253,13 +311,25 @@ public final class GroupCoordinatorShard
         for (var name : dirtyGroups) {
             var group = group(name);
             change(group, () -> group.reconcile(image, time, pending));
+            if (group.hasMembers()) {
+                groupsWithMembers.add(name);
+            } else {
+                groupsWithMembers.remove(name);
+            }
             if (group.hasNoState()) {
                 groups.remove(name);
             } else if (transactions != null && group.hasPendingOffsets()) {
                 transactions.onReconciled(group, time);
             }
         }
-        dirtyGroups.clear();
+        if (!dirtyGroups.isEmpty()) {
+            var changed = List.copyOf(dirtyGroups);
+            timeouts.onChanged(changed);
+            // Sessions and revocations start when their responses are sent.
+            pending.afterCommit(_ -> timeouts.onChanged(changed));
+            pending.records().forEach(this::trackTopic);
+            dirtyGroups.clear();
+        }
         var result = pending;
         pending = new CoordinatorResult();
         result.addOwners(this::ownerOf);

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.broker.coordinator.core.FairShareWithExcess;
+import dev.weir.broker.coordinator.core.ShardMemoryLimit;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
+import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.metadata.image.ClusterImage;
 
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +29,7 @@ import java.util.Map;
 /// Super users may create groups up to the limit, because a restore or a migration makes them the
 /// owner of the groups of all users.
 ///
-/// Not thread-safe, except for [#usedBytes] and [#limitBytes].
+/// Not thread-safe, except for [#usedBytes].
 public final class GroupMemoryBudget {
 
     /// The name of this resource in a [ResourceUsage].
@@ -37,6 +41,7 @@ public final class GroupMemoryBudget {
 
     private static final int RESERVE_DIVISOR = 4;
 
+    private final long baseLimitBytes;
     private final FairShareWithExcess shares;
     private final FairShare reserve;
 
@@ -48,10 +53,23 @@ public final class GroupMemoryBudget {
     /// Null after a change.
     private @Nullable ResourceUsage usage;
 
-    /// @param limitBytes the size that the owners share; at least 1
+    /// @param limitBytes the size that the owners share if one node must be able to hold all
+    ///   partitions; at least 1
     public GroupMemoryBudget(long limitBytes) {
+        this.baseLimitBytes = limitBytes;
         this.shares = new FairShareWithExcess(limitBytes);
         this.reserve = new FairShare(Math.max(1, limitBytes / RESERVE_DIVISOR));
+    }
+
+    /// Adapts the limit to the placement of the offsets topic. The reserve keeps its size.
+    void updateLimit(ClusterImage image) {
+        long limitBytes =
+                ShardMemoryLimit.of(
+                        baseLimitBytes, TopicNameValidator.CONSUMER_OFFSETS_TOPIC, image);
+        if (limitBytes != limitBytes()) {
+            shares.setLimit(limitBytes);
+            usage = null;
+        }
     }
 
     /// Returns the most that a budget with this limit admits for users, including the bytes for

@@ -3,7 +3,6 @@ package dev.weir.broker.group.core;
 
 import dev.weir.common.ResourceUsage;
 
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -13,10 +12,10 @@ import java.util.stream.Stream;
 ///
 /// A node must load every partition that it leads, and clients choose the partition with their
 /// group ids. All limits therefore apply to a partition instead of a node. Whichever nodes have
-/// admitted the groups and their pending offsets, one node can then hold all of them.
+/// admitted the groups and their pending offsets, a node can then hold all partitions of which it
+/// has a replica.
 ///
-/// Only the coordinator thread may use the budgets and call [#sample]. The other methods are
-/// thread-safe.
+/// Thread-safe, but only a partition's coordinator thread may use its budget.
 public final class NodeGroupMemory {
 
     /// The name of [#fullestPartition] in a [ResourceUsage].
@@ -45,26 +44,26 @@ public final class NodeGroupMemory {
 
     /// Updates [#usage] and [#fullestPartition].
     ///
-    /// @param ledPartitions the number of partitions that the node leads
-    public void sample(long ledPartitions) {
-        var all = budgets.stream().map(GroupMemoryBudget::usage).toList();
-        var fullest = Collections.max(all, Comparator.comparingLong(ResourceUsage::usedBytes));
+    /// @param partitions the usage of each partition that the node coordinates
+    public void onSample(List<ResourceUsage> partitions) {
+        var fullest = partitions.stream().max(Comparator.comparingLong(ResourceUsage::usedBytes));
+        long limitBytes = fullest.map(ResourceUsage::limitBytes).orElse(partitionLimitBytes);
         usage =
                 ResourceUsage.sum(
                         GroupMemoryBudget.RESOURCE,
-                        partitionLimitBytes * Math.max(1, ledPartitions),
-                        all);
+                        limitBytes * Math.max(1, partitions.size()),
+                        partitions);
         fullestPartition =
-                ResourceUsage.sum(PARTITION_RESOURCE, partitionLimitBytes, List.of(fullest));
+                ResourceUsage.sum(PARTITION_RESOURCE, limitBytes, fullest.stream().toList());
     }
 
-    /// Returns the usage of all partitions that the node leads, as of the last [#sample].
+    /// Returns the usage of all partitions that the node leads, as of the last sample.
     public ResourceUsage usage() {
         return usage;
     }
 
-    /// Returns the usage of the partition that holds the most, as of the last [#sample]. An owner
-    /// can be refused there while the total is low.
+    /// Returns the usage of the partition that holds the most, as of the last sample. An owner can
+    /// be refused there while the total is low.
     public ResourceUsage fullestPartition() {
         return fullestPartition;
     }

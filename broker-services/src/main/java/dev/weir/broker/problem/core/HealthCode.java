@@ -77,6 +77,9 @@ public enum HealthCode {
     TRANSACTION_LONG_OPEN,
     TRANSACTIONAL_IDS_AT_LIMIT,
 
+    // Group and transaction coordinators.
+    COORDINATOR_STATE_TOO_LARGE,
+
     /// A problem that a newer node reports with a code that this version does not know.
     OTHER;
 

@@ -16,6 +16,11 @@ public record LagTrend(List<Sample> samples) {
     private static final long MIN_SAMPLE_INTERVAL_MS = 25_000;
     private static final int MAX_SAMPLES = 120;
 
+    /// The samples that [#isFallingBehind] needs.
+    private static final int MIN_SAMPLES = 3;
+
+    private static final int SAMPLE_BYTES = 52;
+
     /// A growing time lag below this threshold is treated as transient.
     private static final long MIN_LAG_MS = 10_000;
 
@@ -25,10 +30,13 @@ public record LagTrend(List<Sample> samples) {
 
     /// Returns this history with a new sample, or unchanged if the last sample is less than 25
     /// seconds old.
-    public LagTrend with(GroupLag group, long nowMs) {
+    ///
+    /// @param maxBytes the heap that the history may use; it keeps three samples in any case
+    public LagTrend with(GroupLag group, long nowMs, long maxBytes) {
         if (!samples.isEmpty() && nowMs - samples.getLast().atMs < MIN_SAMPLE_INTERVAL_MS) {
             return this;
         }
+        int maxSamples = Math.clamp(maxBytes / SAMPLE_BYTES, MIN_SAMPLES, MAX_SAMPLES);
         var sample =
                 new Sample(
                         nowMs,
@@ -38,8 +46,7 @@ public record LagTrend(List<Sample> samples) {
                         group.endOffsetSum());
         return new LagTrend(
                 Stream.concat(
-                                samples.stream()
-                                        .skip(Math.max(0, samples.size() + 1 - MAX_SAMPLES)),
+                                samples.stream().skip(Math.max(0, samples.size() + 1 - maxSamples)),
                                 Stream.of(sample))
                         .toList());
     }
@@ -47,11 +54,11 @@ public record LagTrend(List<Sample> samples) {
     /// Returns whether the time lag is at least 10 seconds, and both it and the record lag are
     /// higher than two samples ago (about a minute).
     public boolean isFallingBehind() {
-        if (samples.size() < 3) {
+        if (samples.size() < MIN_SAMPLES) {
             return false;
         }
         var last = samples.getLast();
-        var before = samples.get(samples.size() - 3);
+        var before = samples.get(samples.size() - MIN_SAMPLES);
         return last.lagMs >= MIN_LAG_MS && last.lagMs > before.lagMs && last.lag > before.lag;
     }
 }

@@ -31,4 +31,14 @@ final class DelayedRequestFilter {
         lastNumber = connection.number();
         newestNumber = Math.max(newestNumber, lastNumber);
     }
+
+    void pack(PackedFields out) {
+        out.writeLongOr(Long.MIN_VALUE, lastNumber);
+        out.writeLongOr(lastNumber, newestNumber);
+    }
+
+    void unpack(PackedFields in) {
+        lastNumber = in.readLongOr(Long.MIN_VALUE);
+        newestNumber = in.readLongOr(lastNumber);
+    }
 }

@@ -139,4 +139,12 @@ final class LegacyProtocol implements TransactionProtocol {
     private TransactionState state() {
         return decisions.state();
     }
+
+    void pack(PackedFields out) {
+        delayedRequests.pack(out);
+    }
+
+    void unpack(PackedFields in) {
+        delayedRequests.unpack(in);
+    }
 }

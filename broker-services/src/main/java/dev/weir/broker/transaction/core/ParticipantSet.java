@@ -83,6 +83,7 @@ final class ParticipantSet {
         if (registration == null) {
             participants.remove(partition);
         } else {
+            context.topics().add(partition);
             participants.computeIfAbsent(partition, _ -> new Participant()).registration =
                     registration;
         }
@@ -195,9 +196,24 @@ final class ParticipantSet {
 
     /// Removes the participants whose topic has been deleted.
     void removeDeleted() {
-        all().stream()
-                .filter(partition -> context.image().topics().partition(partition).isEmpty())
-                .forEach(this::remove);
+        all().stream().filter(this::isDeleted).forEach(this::remove);
+    }
+
+    boolean hasDeleted() {
+        return participants.keySet().stream().anyMatch(this::isDeleted);
+    }
+
+    private boolean isDeleted(TopicIdPartition partition) {
+        return context.image().topics().partition(partition).isEmpty();
+    }
+
+    boolean hasRetired() {
+        for (var participant : participants.values()) {
+            if (participant.isRetired()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /// Removes the retired participants that need no further outcome.
@@ -315,5 +331,32 @@ final class ParticipantSet {
 
     private TransactionRecord.ParticipantKey keyOf(TopicIdPartition partition) {
         return new TransactionRecord.ParticipantKey(transactionalId, partition);
+    }
+
+    void pack(PackedFields out) {
+        out.writeLong(participants.size());
+        participants.forEach(
+                (partition, each) -> {
+                    out.writePartition(partition);
+                    out.writeLong(each.registration.leaderEpoch());
+                    out.writeLong(each.registration.number());
+                    out.writeLong(each.acknowledgedSequence);
+                    out.writeLongOr(each.acknowledgedSequence, each.visibleSequence);
+                });
+        out.writeLong(removed.size());
+        removed.forEach(out::writePartition);
+    }
+
+    void unpack(PackedFields in) {
+        for (int left = in.readInt(); left > 0; left--) {
+            var each = new Participant();
+            participants.put(in.readPartition(), each);
+            each.registration = new ParticipantRegistration(in.readInt(), in.readLong());
+            each.acknowledgedSequence = in.readLong();
+            each.visibleSequence = in.readLongOr(each.acknowledgedSequence);
+        }
+        for (int left = in.readInt(); left > 0; left--) {
+            removed.add(in.readPartition());
+        }
     }
 }

@@ -3,6 +3,7 @@ package dev.weir.broker.transaction.core;
 
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
+import dev.weir.broker.coordinator.core.ReferencedTopics;
 import dev.weir.common.ResourceOwner;
 import dev.weir.log.producer.ProducerOwner;
 import dev.weir.metadata.image.ClusterImage;
@@ -35,6 +36,7 @@ final class ShardContext {
     private final int shard;
     private final TransactionSettings settings;
     private final ShardMemory memory;
+    private final ReferencedTopics topics = new ReferencedTopics();
     private final SequencedMap<TransactionRecord.Key, TransactionRecord> records =
             new LinkedHashMap<>();
     private List<TransactionEffect> effects = new ArrayList<>();
@@ -82,6 +84,11 @@ final class ShardContext {
         var record = new TransactionRecord.ProducerIdCount(producerIdCount);
         records.putFirst(record.key(), record);
         return producerId;
+    }
+
+    /// Returns the topics of the participants.
+    ReferencedTopics topics() {
+        return topics;
     }
 
     ShardMemory memory() {

@@ -2,9 +2,13 @@
 package dev.weir.broker.transaction.core;
 
 import dev.weir.broker.coordinator.core.DiskReserveShare;
+import dev.weir.broker.coordinator.core.FairShareWithExcess;
+import dev.weir.broker.coordinator.core.ShardMemoryLimit;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
+import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.metadata.image.ClusterImage;
 
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -19,15 +23,24 @@ final class ShardMemory {
     /// At least the size of a new id with the longest name, client and owner.
     private static final int MAX_NEW_ID_BYTES = 4_500;
 
-    private final FairShare share;
+    private final long baseLimitBytes;
+    private final FairShareWithExcess share;
     private DiskReserveShare disk = new DiskReserveShare();
 
     ShardMemory(long limitBytes) {
-        share = new FairShare(limitBytes);
+        baseLimitBytes = limitBytes;
+        share = new FairShareWithExcess(limitBytes);
+    }
+
+    /// Adapts the limit to the placement of the coordinator's topic.
+    void updateLimit(ClusterImage image) {
+        share.setLimit(
+                ShardMemoryLimit.of(
+                        baseLimitBytes, TopicNameValidator.TRANSACTION_STATE_TOPIC, image));
     }
 
     long usedBytes() {
-        return share.used();
+        return share.total().used();
     }
 
     /// @param bytes negative to release
@@ -35,6 +48,10 @@ final class ShardMemory {
         if (bytes != 0) {
             share.add(owner, bytes);
         }
+    }
+
+    /// @param bytes the estimated growth of the compacted log; negative if it shrinks
+    void addStored(ResourceOwner owner, long bytes) {
         disk.charge(owner, Math.max(0, bytes), bytes);
     }
 
@@ -56,6 +73,11 @@ final class ShardMemory {
         return share.admitsNewItem(caller, bytes) ? caller : current;
     }
 
+    /// Returns whether an existing id may get a client description that it shares with no other.
+    boolean admitsNewClient(ResourceOwner owner) {
+        return share.admitsNewItem(owner, TransactionalIdTable.CLIENT_BYTES);
+    }
+
     /// Returns the result of a request that the owner's share has no room for.
     TransactionResult.Overloaded refusal(ResourceOwner owner, long bytes) {
         if (!disk.admits(owner, bytes, true)) {
@@ -65,14 +87,16 @@ final class ShardMemory {
         }
         return new TransactionResult.Overloaded(
                 "memory for transactional ids in one partition of __transaction_state: "
-                        + share.describe(owner, "bytes"),
-                "reuse transactional ids, lower transactional.id.expiration.ms, or increase"
-                        + " WEIR_HEAP");
+                        + share.total().describe(owner, "bytes"),
+                "reuse transactional ids, lower transactional.id.expiration.ms, add nodes, or"
+                    + " increase WEIR_HEAP");
     }
 
     /// Returns the largest owner if it may be refused a new id.
     Optional<ResourceOwner> refusedOwner() {
-        return Stream.concat(share.largestOwners(1).stream(), share.largestClientIds(1).stream())
+        return Stream.concat(
+                        share.total().largestOwners(1).stream(),
+                        share.total().largestClientIds(1).stream())
                 .map(FairShare.Holding::owner)
                 .filter(owner -> !share.admitsNewItem(owner, MAX_NEW_ID_BYTES))
                 .findFirst();
@@ -86,9 +110,9 @@ final class ShardMemory {
         if (!isLow()) {
             return _ -> false;
         }
-        var largest = share.largestOwners(1).getFirst();
+        var largest = share.total().largestOwners(1).getFirst();
         var client =
-                share.largestClientIds(1).stream()
+                share.total().largestClientIds(1).stream()
                         .filter(each -> each.amount() > largest.amount() / 2)
                         .map(FairShare.Holding::owner)
                         .filter(owner -> owner.withoutClientId().equals(largest.owner()))
@@ -100,10 +124,10 @@ final class ShardMemory {
     }
 
     private boolean isLow() {
-        return share.used() >= Math.ceilDiv(share.limit(), 2);
+        return share.total().used() >= Math.ceilDiv(share.total().limit(), 2);
     }
 
     ResourceUsage usage() {
-        return ResourceUsage.of(TransactionShard.RESOURCE, share);
+        return ResourceUsage.of(TransactionShard.RESOURCE, share.total());
     }
 }

@@ -259,4 +259,29 @@ final class TransactionDecisions {
     private long nowMs() {
         return context.time().nowMs();
     }
+
+    /// Writes all fields except the durable state.
+    void pack(PackedFields out) {
+        out.writeBoolean(openSinceMs.isPresent());
+        openSinceMs.ifPresent(out::writeLong);
+        out.writeOptional(
+                neverAborted, each -> out.writeIdentity(state.identity().producerId(), each));
+        out.writeLongOr(NEVER, resendAtMs);
+        out.writeLongOr(NEVER, timeoutAtMs);
+        out.writeLongOr(NEVER, idleWriteAtMs);
+        out.writeLongOr(NEVER, scanAtMs);
+        out.writeLongOr(NEVER, reportedTimeoutAtMs);
+        out.writeLong(expectedAcknowledgements);
+    }
+
+    void unpack(PackedFields in) {
+        openSinceMs = in.readBoolean() ? OptionalLong.of(in.readLong()) : OptionalLong.empty();
+        neverAborted = in.readOptional(() -> in.readIdentity(state.identity().producerId()));
+        resendAtMs = in.readLongOr(NEVER);
+        timeoutAtMs = in.readLongOr(NEVER);
+        idleWriteAtMs = in.readLongOr(NEVER);
+        scanAtMs = in.readLongOr(NEVER);
+        reportedTimeoutAtMs = in.readLongOr(NEVER);
+        expectedAcknowledgements = in.readLong();
+    }
 }

@@ -10,7 +10,7 @@ import dev.weir.broker.security.core.TransactionalIds;
 /// @param maxEpoch the highest epoch that is assigned before the producer id changes; from 1 to
 ///   [#MAX_EPOCH]
 /// @param maxShardBytes the limit on the estimated heap usage of one shard, which the owners of its
-///   ids share; at least 1
+///   ids share, if one node must be able to hold all shards; at least 1
 public record TransactionSettings(long idExpirationMs, short maxEpoch, long maxShardBytes) {
     /// Leaves one epoch for the marker of the last transaction.
     public static final short MAX_EPOCH = Short.MAX_VALUE - 1;
@@ -29,6 +29,11 @@ public record TransactionSettings(long idExpirationMs, short maxEpoch, long maxS
     /// Returns the interval at which a shard needs a tick to find expired ids.
     public long expiryScanIntervalMs() {
         return Math.min(MAX_EXPIRY_SCAN_INTERVAL_MS, idExpirationMs);
+    }
+
+    /// Returns the lowest result of [#expirationMsOf].
+    long minExpirationMs() {
+        return Math.min(GENERATED_ID_EXPIRATION_MS, idExpirationMs);
     }
 
     /// @param isEarly whether the id expires early to free memory

@@ -4,6 +4,7 @@ package dev.weir.broker.transaction.core;
 import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.broker.coordinator.core.DiskReserveShare;
+import dev.weir.broker.transaction.core.TransactionalIdTable.Entry;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 import dev.weir.metadata.image.BrokerState;
@@ -14,24 +15,21 @@ import dev.weir.replica.core.TransactionRejection;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.function.Consumer;
+import java.util.Spliterator;
+import java.util.Spliterators;
+import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /// The deterministic state machine for all transactional ids in one partition of
 /// `__transaction_state`, valid for one leader epoch. It routes events to the
-/// [TransactionalIdCoordinator] of their id, and indexes the ids by producer id and deadline.
+/// [TransactionalIdCoordinator] of their id, which it keeps in a [TransactionalIdTable].
 ///
 /// The protocol follows KIP-98, KIP-360 and KIP-890, but writes only one record per transaction.
 /// See `docs/internals/transactions.md`.
@@ -41,52 +39,47 @@ public final class TransactionShard
     /// The name of this resource in a [ResourceUsage].
     public static final String RESOURCE = "transactional-ids";
 
-    /// A transactional id, and the values under which it is currently indexed.
-    private static final class Entry {
-        final TransactionalIdCoordinator coordinator;
-        long deadlineMs = Long.MAX_VALUE;
-        long sizeBytes;
-        ResourceOwner owner = ResourceOwner.UNKNOWN;
-        Set<Long> producerIds = Set.of();
-
-        Entry(TransactionalIdCoordinator coordinator) {
-            this.coordinator = coordinator;
-        }
-
-        String transactionalId() {
-            return coordinator.state().transactionalId();
-        }
-    }
-
     private final ShardContext context;
-    private final NavigableMap<String, Entry> byTransactionalId = new TreeMap<>();
-    private final Map<Long, Entry> byProducerId = new HashMap<>();
-    private final SortedSet<Entry> byDeadline =
-            new TreeSet<>(
-                    Comparator.<Entry>comparingLong(entry -> entry.deadlineMs)
-                            .thenComparing(Entry::transactionalId));
-
-    // Used only until the log has been replayed.
-    private final SortedMap<String, TransactionState> replayedStates = new TreeMap<>();
-    private final SortedMap<String, ParticipantSet> replayedParticipants = new TreeMap<>();
-
+    private final TransactionalIdTable ids;
+    private final IncrementalScan leaderScan;
+    private final IncrementalScan deletedTopicScan;
+    private final IncrementalScan lostStreamScan;
+    private final IncrementalScan expiryScan;
+    private Set<UUID> liveIncarnations = Set.of();
+    private Predicate<ResourceOwner> expiresEarly = _ -> false;
     private long nextExpiryScanMs;
+
+    /// The number of ids whose deadlines may still be handled before the next [#drain].
+    private int remainingTicks = IncrementalScan.MAX_IDS_PER_APPEND;
 
     /// @param shard the index of the partition, below [TransactionalProducerIds#SHARD_COUNT]
     public TransactionShard(int shard, TransactionSettings settings) {
         this.context = new ShardContext(shard, settings);
+        ids = new TransactionalIdTable(context);
+        leaderScan =
+                new IncrementalScan(
+                        ids.active(),
+                        _ -> true,
+                        entry -> ids.update(entry, TransactionalIdCoordinator::onTopicsChanged));
+        deletedTopicScan =
+                new IncrementalScan(
+                        ids.all(),
+                        _ -> true,
+                        entry -> ids.update(entry, TransactionalIdCoordinator::onTopicsDeleted));
+        lostStreamScan =
+                new IncrementalScan(ids.all(), Entry::hasStream, this::abortIfStreamIsLost);
+        expiryScan = new IncrementalScan(ids.all(), this::mayHaveExpired, this::deleteIfExpired);
     }
 
     @Override
     public void replay(TransactionRecord record) {
         switch (record) {
             case TransactionRecord.ProducerIdCount count -> context.replay(count);
-            case TransactionRecord.StateSaved(var state) ->
-                    replayedStates.put(state.transactionalId(), state);
+            case TransactionRecord.StateSaved(var state) -> replayState(state);
             case TransactionRecord.ParticipantSaved(var key, var registration) ->
                     replayParticipant(key, registration);
             case TransactionRecord.Removed(TransactionRecord.StateKey(var id)) ->
-                    replayedStates.remove(id);
+                    replayState(TransactionState.missing(id));
             case TransactionRecord.Removed(TransactionRecord.ParticipantKey key) ->
                     replayParticipant(key, null);
             case TransactionRecord.Removed(TransactionRecord.ProducerIdCountKey _) ->
@@ -96,38 +89,58 @@ public final class TransactionShard
 
     private void replayParticipant(
             TransactionRecord.ParticipantKey key, @Nullable ParticipantRegistration registration) {
-        var id = key.transactionalId();
-        var participants =
-                replayedParticipants.computeIfAbsent(id, _ -> new ParticipantSet(id, context));
-        participants.replay(key.partition(), registration);
-        if (participants.isEmpty()) {
-            replayedParticipants.remove(id);
+        replayChange(
+                key.transactionalId(),
+                id -> {
+                    id.participants().replay(key.partition(), registration);
+                    return id;
+                });
+    }
+
+    private void replayState(TransactionState state) {
+        replayChange(
+                state.transactionalId(),
+                id -> TransactionalIdCoordinator.load(state, id.participants(), context));
+    }
+
+    private void replayChange(String name, UnaryOperator<TransactionalIdCoordinator> change) {
+        var entry = ids.all().get(name);
+        if (entry != null) {
+            ids.replace(entry, id -> unlessBlank(change.apply(id)));
+        } else {
+            var blank =
+                    TransactionalIdCoordinator.load(
+                            TransactionState.missing(name),
+                            new ParticipantSet(name, context),
+                            context);
+            unlessBlank(change.apply(blank)).ifPresent(ids::add);
         }
+    }
+
+    private static Optional<TransactionalIdCoordinator> unlessBlank(TransactionalIdCoordinator id) {
+        return id.state().isMissing() && id.participants().isEmpty()
+                ? Optional.empty()
+                : Optional.of(id);
     }
 
     @Override
     public void onLoaded(ClusterImage image, CoordinatorTimestamp time) {
         context.setTime(time);
         nextExpiryScanMs = time.nowMs();
-        replayedStates.forEach(
-                (id, state) -> {
-                    var participants = replayedParticipants.remove(id);
-                    add(
-                            TransactionalIdCoordinator.load(
-                                    state,
-                                    participants == null
-                                            ? new ParticipantSet(id, context)
-                                            : participants,
-                                    context));
-                });
-        // Participants without a state are left only if the log has lost records.
-        for (var participants : replayedParticipants.values()) {
+        List.copyOf(ids.active().values()).forEach(entry -> ids.replace(entry, this::resume));
+        onMetadataChanged(image, time);
+    }
+
+    private Optional<TransactionalIdCoordinator> resume(TransactionalIdCoordinator replayed) {
+        var participants = replayed.participants();
+        if (replayed.state().isMissing()) {
+            // Participants without a state are left only if the log has lost records.
             participants.removeAll();
             participants.writeTombstones();
+            return Optional.empty();
         }
-        replayedStates.clear();
-        replayedParticipants.clear();
-        onMetadataChanged(image, time);
+        return Optional.of(
+                TransactionalIdCoordinator.load(replayed.state(), participants, context));
     }
 
     @Override
@@ -142,26 +155,26 @@ public final class TransactionShard
             case TransactionEvent.Request request -> onRequest(request);
             case TransactionEvent.MessageReceived(TransactionMessage.Query query) -> onQuery(query);
             case TransactionEvent.MessageReceived(TransactionMessage.Acknowledgement message) -> {
-                var entry = byProducerId.get(message.producerId());
+                var entry = ids.ofProducer(message.producerId());
                 if (entry != null) {
-                    update(entry, coordinator -> coordinator.onAcknowledgement(message));
+                    ids.update(entry, coordinator -> coordinator.onAcknowledgement(message));
                 }
             }
             case TransactionEvent.DescribeProducer(long callId, long producerId) -> {
-                var entry = byProducerId.get(producerId);
+                var entry = ids.ofProducer(producerId);
                 context.respond(
                         callId,
                         entry == null
                                 ? new TransactionResult.UnknownProducer()
-                                : new TransactionResult.Described(entry.coordinator.snapshot()));
+                                : new TransactionResult.Described(ids.read(entry).snapshot()));
             }
         }
     }
 
     private void onRequest(TransactionEvent.Request request) {
-        var entry = byTransactionalId.get(request.transactionalId());
+        var entry = ids.all().get(request.transactionalId());
         if (entry != null) {
-            update(entry, coordinator -> coordinator.handle(request));
+            ids.update(entry, coordinator -> coordinator.handle(request));
         } else if (request instanceof TransactionEvent.Describe) {
             context.respond(request.callId(), new TransactionResult.UnknownProducer());
         } else if (!(request instanceof TransactionEvent.Init init)) {
@@ -176,7 +189,7 @@ public final class TransactionShard
         long bytes =
                 TransactionalIdCoordinator.baseBytes(init.transactionalId(), init.client(), owner);
         if (context.memory().admitsNewId(owner, bytes)) {
-            add(TransactionalIdCoordinator.create(init, context));
+            ids.add(TransactionalIdCoordinator.create(init, context));
         } else {
             context.respond(init.callId(), context.memory().refusal(owner, bytes));
         }
@@ -187,11 +200,11 @@ public final class TransactionShard
             // The participant would be removed as deleted. It retries until the metadata arrives.
             return;
         }
-        var entry = byProducerId.get(query.producerId());
+        var entry = ids.ofProducer(query.producerId());
         if (entry == null) {
             context.deny(query, TransactionRejection.UNKNOWN_PRODUCER, false);
         } else {
-            update(entry, coordinator -> coordinator.onQuery(query));
+            ids.update(entry, coordinator -> coordinator.onQuery(query));
         }
     }
 
@@ -207,81 +220,99 @@ public final class TransactionShard
         context.setImage(image);
         context.setTime(time);
         if (image.topics() != before.topics()) {
-            byTransactionalId
-                    .values()
-                    .forEach(entry -> update(entry, TransactionalIdCoordinator::onTopicsChanged));
+            context.memory().updateLimit(image);
+            leaderScan.start();
+            if (context.topics().removeDeleted(image)) {
+                deletedTopicScan.start();
+            }
         }
         if (image.brokers() != before.brokers()) {
-            var live =
+            liveIncarnations =
                     image.brokers().all().stream()
                             .filter(broker -> !broker.isFenced())
                             .map(BrokerState::incarnation)
                             .collect(Collectors.toSet());
-            byTransactionalId
-                    .values()
-                    .forEach(entry -> update(entry, each -> each.onBrokersChanged(live)));
+            lostStreamScan.start();
         }
+    }
+
+    private void abortIfStreamIsLost(Entry entry) {
+        ids.update(entry, id -> id.onBrokersChanged(liveIncarnations));
     }
 
     @Override
     public void tick(CoordinatorTimestamp time) {
         context.setTime(time);
-        while (deadlineMs() <= time.nowMs()) {
-            update(byDeadline.getFirst(), TransactionalIdCoordinator::tick);
+        for (var entry : ids.due(time.nowMs(), remainingTicks)) {
+            remainingTicks--;
+            ids.update(entry, TransactionalIdCoordinator::tick);
         }
+        scans().forEach(IncrementalScan::resume);
         if (time.mayExpire() && time.nowMs() >= nextExpiryScanMs) {
             // Half the interval, so that a periodic tick that comes slightly early is not skipped.
             nextExpiryScanMs = time.nowMs() + context.settings().expiryScanIntervalMs() / 2;
-            var expiresEarly = context.memory().expiresEarly();
-            for (var entry : List.copyOf(byTransactionalId.values())) {
-                deleteIfExpired(entry, expiresEarly.test(entry.owner));
-            }
+            expiresEarly = context.memory().expiresEarly();
+            expiryScan.start();
         }
     }
 
-    private void deleteIfExpired(Entry entry, boolean isEarly) {
-        if (!entry.coordinator.deleteIfExpired(isEarly)) {
-            reindex(entry);
-            return;
-        }
-        byTransactionalId.remove(entry.transactionalId());
-        byDeadline.remove(entry);
-        entry.producerIds.forEach(byProducerId::remove);
-        context.memory().add(entry.owner, -entry.sizeBytes);
+    private List<IncrementalScan> scans() {
+        return List.of(leaderScan, deletedTopicScan, lostStreamScan, expiryScan);
+    }
+
+    private boolean mayHaveExpired(Entry entry) {
+        var settings = context.settings();
+        long idleMs = context.time().wallMs() - entry.lastUsedMs();
+        return context.time().mayExpire()
+                && idleMs >= settings.minExpirationMs()
+                && idleMs >= settings.expirationMsOf(entry.id(), expiresEarly.test(entry.owner()));
+    }
+
+    private void deleteIfExpired(Entry entry) {
+        boolean isEarly = expiresEarly.test(entry.owner());
+        ids.replace(entry, id -> id.deleteIfExpired(isEarly) ? Optional.empty() : Optional.of(id));
     }
 
     @Override
     public long deadlineMs() {
-        return byDeadline.isEmpty() ? Long.MAX_VALUE : byDeadline.getFirst().deadlineMs;
+        return scans().stream().anyMatch(IncrementalScan::isPending)
+                ? context.time().nowMs()
+                : ids.deadlineMs();
     }
 
     @Override
     public Result<TransactionEffect, TransactionRecord> drain(CoordinatorTimestamp time) {
+        remainingTicks = IncrementalScan.MAX_IDS_PER_APPEND;
+        scans().forEach(IncrementalScan::onDrained);
         return context.drain();
     }
 
     @Override
-    public void close() {}
+    public void close() {
+        ids.clear();
+    }
 
     /// Returns snapshots of all transactional ids, sorted by id.
     public List<TransactionSnapshot> snapshots() {
-        return byTransactionalId.values().stream()
-                .map(entry -> entry.coordinator.snapshot())
-                .toList();
+        return ids.all().values().stream().map(entry -> ids.read(entry).snapshot()).toList();
     }
 
-    /// Returns the snapshots of the first `maxCount` ids after `afterId` that match `filter`.
-    public List<TransactionSnapshot> snapshotsAfter(
-            String afterId, int maxCount, Predicate<TransactionSnapshot> filter) {
-        var found = new ArrayList<TransactionSnapshot>();
-        var entries = byTransactionalId.tailMap(afterId, false).values().iterator();
-        while (found.size() < maxCount && entries.hasNext()) {
-            var snapshot = entries.next().coordinator.snapshot();
-            if (filter.test(snapshot)) {
-                found.add(snapshot);
-            }
-        }
-        return found;
+    /// Returns the snapshots of the selected ids after `afterId`, sorted by id. The stream creates
+    /// them on demand, and must be consumed before the next event.
+    ///
+    /// @param mayOmitIdle whether the caller needs only the ids with an open transaction
+    public Stream<TransactionSnapshot> snapshotsAfter(
+            String afterId, boolean mayOmitIdle, Predicate<String> isSelected) {
+        // The stream of a view would count all its entries first.
+        var entries =
+                (mayOmitIdle ? ids.active() : ids.all())
+                        .tailMap(afterId, false)
+                        .values()
+                        .iterator();
+        return StreamSupport.stream(
+                        Spliterators.spliteratorUnknownSize(entries, Spliterator.ORDERED), false)
+                .filter(entry -> isSelected.test(entry.id()))
+                .map(entry -> ids.read(entry).snapshot());
     }
 
     /// Returns the totals over all transactional ids.
@@ -289,14 +320,15 @@ public final class TransactionShard
         int openCount = 0;
         int endingCount = 0;
         long oldestOpenSinceMs = Long.MAX_VALUE;
-        for (var entry : byTransactionalId.values()) {
-            var openSinceMs = entry.coordinator.openSinceMs();
+        for (var entry : ids.active().values()) {
+            var id = ids.read(entry);
+            var openSinceMs = id.openSinceMs();
             openCount += openSinceMs.isPresent() ? 1 : 0;
-            endingCount += entry.coordinator.state().outcomes().isEmpty() ? 0 : 1;
+            endingCount += id.state().outcomes().isEmpty() ? 0 : 1;
             oldestOpenSinceMs = Math.min(oldestOpenSinceMs, openSinceMs.orElse(Long.MAX_VALUE));
         }
         return new TransactionStatistics(
-                byTransactionalId.size(),
+                ids.all().size(),
                 openCount,
                 endingCount,
                 oldestOpenSinceMs,
@@ -309,47 +341,8 @@ public final class TransactionShard
         return context.memory().usage();
     }
 
-    /// Returns the estimated heap usage, in bytes.
+    @Override
     public long usedBytes() {
         return context.memory().usedBytes();
-    }
-
-    private void add(TransactionalIdCoordinator coordinator) {
-        var entry = new Entry(coordinator);
-        byTransactionalId.put(entry.transactionalId(), entry);
-        reindex(entry);
-    }
-
-    private void update(Entry entry, Consumer<TransactionalIdCoordinator> change) {
-        change.accept(entry.coordinator);
-        reindex(entry);
-    }
-
-    private void reindex(Entry entry) {
-        long deadlineMs = entry.coordinator.deadlineMs();
-        if (deadlineMs != entry.deadlineMs) {
-            byDeadline.remove(entry);
-            entry.deadlineMs = deadlineMs;
-            if (deadlineMs != Long.MAX_VALUE) {
-                byDeadline.add(entry);
-            }
-        }
-        long sizeBytes = entry.coordinator.sizeBytes();
-        var owner = entry.coordinator.resourceOwner();
-        if (owner.equals(entry.owner)) {
-            context.memory().add(owner, sizeBytes - entry.sizeBytes);
-        } else {
-            context.memory().add(entry.owner, -entry.sizeBytes);
-            context.memory().add(owner, sizeBytes);
-            entry.owner = owner;
-        }
-        entry.sizeBytes = sizeBytes;
-
-        var producerIds = entry.coordinator.state().producerIds();
-        if (!producerIds.equals(entry.producerIds)) {
-            entry.producerIds.forEach(byProducerId::remove);
-            producerIds.forEach(producerId -> byProducerId.put(producerId, entry));
-            entry.producerIds = Set.copyOf(producerIds);
-        }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
+import dev.weir.common.ResourceOwner;
 import dev.weir.replica.core.OutcomeRun;
 import dev.weir.replica.core.ProducerIdentity;
 
@@ -28,6 +29,8 @@ public record TransactionState(
         List<OutcomeRun> outcomes,
         Optional<LastEnd> lastEnd,
         long lastUsedMs) {
+
+    private static final List<Phase> PHASES = List.of(Phase.values());
 
     /// The protocol that the instance uses, which its first action after initializing determines.
     public enum Phase {
@@ -64,6 +67,19 @@ public record TransactionState(
                 List.of(),
                 Optional.empty(),
                 instance.startedMs());
+    }
+
+    /// Returns a placeholder for an id of which only participants have been replayed. In a
+    /// compacted log, they usually precede the state.
+    static TransactionState missing(String transactionalId) {
+        return initial(
+                transactionalId,
+                new ProducerInstance(
+                        new ProducerIdentity(-1, (short) 0), 0, Optional.empty(), "", 0));
+    }
+
+    boolean isMissing() {
+        return identity.producerId() < 0;
     }
 
     /// Returns whether `other` is an earlier identity of the current instance.
@@ -201,5 +217,79 @@ public record TransactionState(
                 outcomes,
                 lastEnd,
                 wallMs);
+    }
+
+    /// Writes all components that are not parameters of [#unpack].
+    void pack(PackedFields out) {
+        long producerId = identity.producerId();
+        out.writeLong(producerId);
+        out.writeLong(identity.epoch());
+        out.writeIdentity(producerId, instance.firstIdentity());
+        out.writeLong(instance.timeoutMs());
+        out.writeOptional(instance.owner(), out::writeUuid);
+        out.writeLong(lastUsedMs - instance.startedMs());
+        out.writeLong(outcomes.size());
+        for (var run : outcomes) {
+            out.writeLongOr(producerId, run.producerId());
+            out.writeLong(run.firstEpoch());
+            out.writeLong(run.lastEpoch());
+            out.writeBoolean(run.isCommitted());
+            out.writeLong(run.sequence());
+            out.writeBoolean(run.keepsEpoch());
+        }
+        out.writeLong(previousProducerId);
+        out.writeLong(PHASES.indexOf(phase));
+        out.writeLong(decisionCount);
+        out.writeOptional(
+                lastEnd,
+                end -> {
+                    out.writeIdentity(producerId, end.identity());
+                    out.writeBoolean(end.isCommitted());
+                    out.writeIdentity(producerId, end.next());
+                });
+    }
+
+    static TransactionState unpack(
+            PackedFields in,
+            String transactionalId,
+            String client,
+            ResourceOwner owner,
+            long lastUsedMs) {
+        long producerId = in.readLong();
+        var identity = new ProducerIdentity(producerId, (short) in.readLong());
+        var instance =
+                new ProducerInstance(
+                        in.readIdentity(producerId),
+                        in.readInt(),
+                        in.readOptional(in::readUuid),
+                        client,
+                        lastUsedMs - in.readLong(),
+                        owner);
+        var runs = new OutcomeRun[in.readInt()];
+        for (int i = 0; i < runs.length; i++) {
+            runs[i] =
+                    new OutcomeRun(
+                            in.readLongOr(producerId),
+                            (short) in.readLong(),
+                            (short) in.readLong(),
+                            in.readBoolean(),
+                            in.readLong(),
+                            in.readBoolean());
+        }
+        return new TransactionState(
+                transactionalId,
+                identity,
+                in.readLong(),
+                instance,
+                PHASES.get(in.readInt()),
+                in.readLong(),
+                List.of(runs),
+                in.readOptional(
+                        () ->
+                                new LastEnd(
+                                        in.readIdentity(producerId),
+                                        in.readBoolean(),
+                                        in.readIdentity(producerId))),
+                lastUsedMs);
     }
 }

@@ -30,7 +30,8 @@ import java.util.UUID;
 /// | `LEGACY_ABORTED` | Refused | Denied | `LEGACY_IDLE` after an abort | |
 ///
 /// A response that depends on the absence of a change is sent only after a commit
-/// ([ShardContext#proveLeadership]).
+/// ([ShardContext#proveLeadership]). An instance usually lives for one event, so [#pack] must cover
+/// every field of it and its parts.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class TransactionalIdCoordinator {
@@ -42,6 +43,13 @@ final class TransactionalIdCoordinator {
 
     private static final int BASE_BYTES = 800;
     private static final int OUTCOME_RUN_BYTES = 48;
+
+    /// An id with more participants or outcomes is not packed, because each of its many events
+    /// would copy all of them.
+    private static final int MAX_PACKED_PARTS = 16;
+
+    /// Replaces the description of a client for which its owner's share has no room.
+    static final String UNRECORDED_CLIENT = "another client";
 
     private record WaitingInit(long callId, ProducerIdentity identity, long deadlineMs) {}
 
@@ -88,6 +96,42 @@ final class TransactionalIdCoordinator {
         return new TransactionalIdCoordinator(state, participants, context);
     }
 
+    /// Restores an id from its state and the result of [#pack].
+    static TransactionalIdCoordinator unpack(
+            TransactionState state, PackedFields in, ShardContext context) {
+        var restored = load(state, new ParticipantSet(state.transactionalId(), context), context);
+        restored.participants.unpack(in);
+        restored.decisions.unpack(in);
+        restored.legacy.unpack(in);
+        return restored;
+    }
+
+    /// Writes everything except [#state]. The id must be [packable][#isPackable].
+    void pack(PackedFields out) {
+        participants.pack(out);
+        decisions.pack(out);
+        legacy.pack(out);
+    }
+
+    boolean isPackable() {
+        return waitingInits.isEmpty()
+                && waitingAdds.isEmpty()
+                && state().outcomes().size() <= MAX_PACKED_PARTS
+                && participants.sizeBytes() <= MAX_PACKED_PARTS * ParticipantSet.PARTICIPANT_BYTES;
+    }
+
+    /// Returns whether a transaction is open or ending, or a request is waiting.
+    boolean isInUse() {
+        return openSinceMs().isPresent()
+                || !state().outcomes().isEmpty()
+                || !waitingInits.isEmpty()
+                || !waitingAdds.isEmpty();
+    }
+
+    ParticipantSet participants() {
+        return participants;
+    }
+
     TransactionState state() {
         return decisions.state();
     }
@@ -116,6 +160,7 @@ final class TransactionalIdCoordinator {
                 + 2L * (owner.name().length() + owner.clientId().length());
     }
 
+    /// Returns the estimated heap usage while the id is not packed, which also bounds its records.
     long sizeBytes() {
         return baseBytes(state().transactionalId(), state().instance().client(), resourceOwner())
                 + (long) OUTCOME_RUN_BYTES * state().outcomes().size()
@@ -162,15 +207,19 @@ final class TransactionalIdCoordinator {
         } else {
             var next = decisions.decide(false, decisions.nextIdentity(), DecisionCause.INITIALIZED);
             var before = state().instance();
+            var owner =
+                    context.memory().nextOwner(resourceOwner(), init.resourceOwner(), sizeBytes());
+            boolean hasRoom =
+                    init.client().equals(before.client())
+                            || context.memory().admitsNewClient(owner);
             var instance =
                     new ProducerInstance(
                             previous == null ? next.identity() : before.firstIdentity(),
                             init.timeoutMs(),
                             init.owner(),
-                            init.client(),
+                            hasRoom ? init.client() : UNRECORDED_CLIENT,
                             previous == null ? context.time().wallMs() : before.startedMs(),
-                            context.memory()
-                                    .nextOwner(resourceOwner(), init.resourceOwner(), sizeBytes()));
+                            owner);
             decisions.saveDecision(
                     next.withInstance(instance)
                             .withPhase(Phase.UNUSED)
@@ -319,6 +368,13 @@ final class TransactionalIdCoordinator {
         participants.sendOutcomes(state());
     }
 
+    /// Applies the deletion of topics, if it concerns this id.
+    void onTopicsDeleted() {
+        if (participants.hasDeleted()) {
+            onTopicsChanged();
+        }
+    }
+
     /// Completes the waiting requests that can continue or have timed out.
     private void resumeWaiting() {
         while (!waitingInits.isEmpty()) {
@@ -385,12 +441,7 @@ final class TransactionalIdCoordinator {
                 Math.max(
                         context.settings().expirationMsOf(state().transactionalId(), isEarly),
                         state().instance().timeoutMs());
-        boolean isInUse =
-                openSinceMs().isPresent()
-                        || !state().outcomes().isEmpty()
-                        || !waitingInits.isEmpty()
-                        || !waitingAdds.isEmpty();
-        if (isInUse || context.time().wallMs() - state().lastUsedMs() < expirationMs) {
+        if (isInUse() || context.time().wallMs() - state().lastUsedMs() < expirationMs) {
             return false;
         }
         if (!participants.isEmpty()) {

@@ -21,6 +21,7 @@ import dev.weir.broker.transaction.core.TransactionResult;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.core.ProducerIdentity;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -31,6 +32,10 @@ import java.util.concurrent.CompletableFuture;
 public record RemoteTransactionClient(PeerClient peers) {
 
     private static final long LIST_TIMEOUT_MS = 5_000;
+
+    /// Keeps a response below the limit for messages between nodes, even with the longest ASCII
+    /// ids.
+    private static final int MAX_IDS_PER_CALL = 20_000;
 
     /// @param owner the incarnation of this node
     public CompletableFuture<ProducerIdentity> init(
@@ -124,6 +129,32 @@ public record RemoteTransactionClient(PeerClient peers) {
     ///
     /// @return fails with `NOT_COORDINATOR` if the node does not provide them in time
     public CompletableFuture<List<TransactionDetails>> list(
+            int nodeId, RequestContext caller, TransactionFilter filter) {
+        return listInto(new ArrayList<>(), nodeId, caller, filter);
+    }
+
+    private CompletableFuture<List<TransactionDetails>> listInto(
+            List<TransactionDetails> found,
+            int nodeId,
+            RequestContext caller,
+            TransactionFilter filter) {
+        var next =
+                new TransactionFilter(
+                        found.isEmpty() ? filter.afterId() : found.getLast().transactionalId(),
+                        Math.min(MAX_IDS_PER_CALL, filter.maxCount() - found.size()),
+                        filter.minOpenForMs());
+        return listPage(nodeId, caller, next)
+                .thenCompose(
+                        page -> {
+                            found.addAll(page);
+                            return page.size() < next.maxCount()
+                                            || found.size() >= filter.maxCount()
+                                    ? CompletableFuture.completedFuture(found)
+                                    : listInto(found, nodeId, caller, filter);
+                        });
+    }
+
+    private CompletableFuture<List<TransactionDetails>> listPage(
             int nodeId, RequestContext caller, TransactionFilter filter) {
         var request =
                 TransactionListRequest.newBuilder()

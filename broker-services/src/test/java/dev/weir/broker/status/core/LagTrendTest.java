@@ -24,7 +24,8 @@ class LagTrendTest {
         trend =
                 trend.with(
                         new GroupLag(group, lag, lagMs, OptionalLong.empty(), 0, 0, List.of()),
-                        nowMs);
+                        nowMs,
+                        Long.MAX_VALUE);
     }
 
     @Test
@@ -66,5 +67,25 @@ class LagTrendTest {
         sample(2, 2);
 
         assertThat(trend.samples()).hasSize(1);
+    }
+
+    @Test
+    void historyIsShortenedToFitItsMemory() {
+        var lag =
+                new GroupLag(
+                        new GroupSummary("g", GroupSummary.State.STABLE, 1, false),
+                        0,
+                        0,
+                        OptionalLong.empty(),
+                        0,
+                        0,
+                        List.of());
+        var history = LagTrend.NONE;
+        for (long minute = 0; minute < 20; minute++) {
+            history = history.with(lag, minute * 60_000, 550);
+        }
+
+        assertThat(history.samples()).hasSize(10);
+        assertThat(history.with(lag, 3_600_000, 0).samples()).hasSize(3);
     }
 }

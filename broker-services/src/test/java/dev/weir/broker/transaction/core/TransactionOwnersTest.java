@@ -3,10 +3,12 @@ package dev.weir.broker.transaction.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.broker.coordinator.core.CoordinatorImages;
 import dev.weir.broker.coordinator.core.CoordinatorTimestamp;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
+import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.core.ProducerIdentity;
 
@@ -112,6 +114,45 @@ class TransactionOwnersTest {
         var _ = identity(HEAVY, "x".repeat(100));
 
         assertThat(shard.snapshots().getLast().state().instance().resourceOwner()).isEqualTo(ANNA);
+    }
+
+    @Test
+    void limitGrowsWithTheClusterAndOthersKeepTheirShareWhenItShrinks() {
+        fill(HEAVY);
+        shard.onMetadataChanged(
+                CoordinatorImages.spread(TopicNameValidator.TRANSACTION_STATE_TOPIC, 6, 3), time);
+        for (int i = 0; i < 500; i++) {
+            var _ = identity(HEAVY, "more-" + i);
+        }
+        shard.onMetadataChanged(
+                CoordinatorImages.spread(TopicNameValidator.TRANSACTION_STATE_TOPIC, 3, 3), time);
+
+        assertThat(shard.usedBytes()).isGreaterThan(MAX_BYTES);
+        assertThat(init(HEAVY, "one-more-id")).isInstanceOf(TransactionResult.Overloaded.class);
+        assertThat(init(ANNA, "anna")).isInstanceOf(TransactionResult.Initialized.class);
+        shard = load();
+        assertThat(init(ANNA, "after-failover")).isInstanceOf(TransactionResult.Initialized.class);
+    }
+
+    @Test
+    void distinctClientsOfExistingIdsCannotExceedTheShare() {
+        int count = fill(HEAVY);
+
+        for (int i = 0; i < count; i++) {
+            assertThat(
+                            call(
+                                    new TransactionEvent.Init(
+                                            1,
+                                            "id-" + i,
+                                            60_000,
+                                            Optional.empty(),
+                                            Optional.empty(),
+                                            "client-" + i,
+                                            HEAVY)))
+                    .isInstanceOf(TransactionResult.Initialized.class);
+        }
+
+        assertThat(shard.usedBytes()).isLessThan(MAX_BYTES * 3 / 4);
     }
 
     private TransactionShard load() {

@@ -315,14 +315,14 @@ class TransactionProtocolTest {
         var identity = small.init();
 
         var results =
-                IntStream.range(0, 20)
+                IntStream.range(0, 40)
                         .mapToObj(i -> small.call(initRequest("other-" + i, Optional.empty())))
                         .toList();
         small.first.produce(identity, "a");
         small.end(identity, true);
 
         assertThat(results.getLast()).isInstanceOf(TransactionResult.Overloaded.class);
-        assertThat(small.idCount()).isLessThan(10);
+        assertThat(small.idCount()).isLessThan(25);
         assertThat(small.first.entries).containsExactly("a", "commit");
     }
 

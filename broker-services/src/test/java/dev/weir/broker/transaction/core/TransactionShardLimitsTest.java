@@ -54,7 +54,7 @@ class TransactionShardLimitsTest {
             accepted += init("checkpoint-" + i) instanceof TransactionResult.Initialized ? 1 : 0;
         }
         assertThat(shard.usedBytes()).isLessThan(MAX_BYTES);
-        assertThat(shard.statistics().idCount()).isEqualTo(accepted).isGreaterThan(2_000);
+        assertThat(shard.statistics().idCount()).isEqualTo(accepted).isGreaterThan(8_000);
         assertThat(shard.statistics().isFull()).isTrue();
 
         advanceTo(TransactionSettings.LOW_MEMORY_EXPIRATION_MS - 60_000);
@@ -107,9 +107,44 @@ class TransactionShardLimitsTest {
         assertThat(init("new")).isInstanceOf(TransactionResult.Initialized.class);
     }
 
+    /// KAFKA-13099.
+    @Test
+    void idsThatExpireTogetherAreDeletedInSeveralAppends() {
+        int step = IncrementalScan.MAX_IDS_PER_APPEND;
+        for (int i = 0; i < 3 * step; i++) {
+            init("id-" + i);
+        }
+
+        time = new CoordinatorTimestamp(WEEK_MS, WEEK_MS);
+        shard.tick(time);
+        shard.tick(time);
+        assertThat(shard.drain(time).records()).hasSize(step);
+
+        advanceTo(WEEK_MS + 100);
+        assertThat(shard.snapshots()).isEmpty();
+        assertThat(shard.usedBytes()).isZero();
+        assertThat(shard.deadlineMs()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    /// Redpanda 9145.
+    @Test
+    void idFromAClockThatWasAheadExpiresAfterItIsInitializedAgain() {
+        time = new CoordinatorTimestamp(0, 100 * WEEK_MS);
+        init("id");
+        advanceTo(WEEK_MS);
+        init("id");
+
+        advanceTo(2 * WEEK_MS);
+        assertThat(shard.snapshots()).isEmpty();
+    }
+
     private void advanceTo(long nowMs) {
         time = new CoordinatorTimestamp(nowMs, nowMs, true);
         shard.tick(time);
+        while (shard.deadlineMs() <= nowMs) {
+            var _ = shard.drain(time);
+            shard.tick(time);
+        }
     }
 
     private TransactionResult init(String id) {

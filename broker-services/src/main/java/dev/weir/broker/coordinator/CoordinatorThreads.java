@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.coordinator;
+
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.replica.storage.PartitionRegistry;
+
+import java.util.concurrent.ThreadFactory;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+
+/// The resources with which a node runs each of its coordinators.
+///
+/// @param count the most threads for one coordinator; at least 1
+/// @param environments creates the environment of one thread
+public record CoordinatorThreads(
+        int count,
+        Function<ThreadFactory, NodeCoordinatorEnvironment> environments,
+        ShardLoadLimiter loadLimiter) {
+
+    /// @param mayExpire whether this node's wall clock is reliable enough to expire stored state
+    public CoordinatorThreads(
+            int count,
+            MetadataSource metadata,
+            PartitionRegistry partitions,
+            BooleanSupplier mayExpire,
+            ShardLoadLimiter loadLimiter) {
+        this(
+                count,
+                threads -> new NodeCoordinatorEnvironment(threads, metadata, partitions, mayExpire),
+                loadLimiter);
+    }
+}

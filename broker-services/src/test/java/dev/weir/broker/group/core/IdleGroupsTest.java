@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.group.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.broker.coordinator.core.CoordinatorImages;
+import dev.weir.metadata.common.TopicNameValidator;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// Tests that groups without members, which ticks and most metadata changes skip, still follow the
+/// changes that concern them.
+class IdleGroupsTest {
+    private final GroupFixture groups = new GroupFixture();
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void offsetsOfADeletedTopicAreRemoved(boolean isAfterFailover) {
+        commitOffset();
+        if (isAfterFailover) {
+            groups.shard = GroupFixture.newShard(new GroupMemoryBudget(Long.MAX_VALUE), 1);
+            groups.log.forEach(groups.shard::replay);
+            assertThat(groups.shard.usedBytes()).as("the size during the replay").isPositive();
+            groups.shard.onLoaded(groups.image, groups.time());
+            groups.advanceTime(1);
+        }
+
+        groups.deleteTopic("t");
+
+        assertThat(groups.shard.groups()).isEmpty();
+        assertThat(groups.shard.usedBytes()).isZero();
+    }
+
+    @Test
+    void limitFollowsThePlacementOfTheOffsetsTopic() {
+        var shard = GroupFixture.newShard(new GroupMemoryBudget(10_000), 0);
+
+        shard.onLoaded(
+                CoordinatorImages.spread(TopicNameValidator.CONSUMER_OFFSETS_TOPIC, 6, 3),
+                groups.time());
+        assertThat(shard.usage().limitBytes()).isEqualTo(20_000);
+        shard.onMetadataChanged(
+                CoordinatorImages.spread(TopicNameValidator.CONSUMER_OFFSETS_TOPIC, 3, 3),
+                groups.time());
+        assertThat(shard.usage().limitBytes()).isEqualTo(10_000);
+    }
+
+    private void commitOffset() {
+        groups.createTopic("t", 1);
+        var offsets =
+                new TreeMap<>(
+                        Map.of(
+                                GroupFixture.partition("t", 0),
+                                new CommittedOffset(1, "", groups.time().wallMs())));
+        groups.handle(new GroupEvent.AlterOffsets(groups.nextCallId(), offsets, new TreeSet<>()));
+    }
+}
