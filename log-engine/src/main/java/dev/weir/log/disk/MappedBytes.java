@@ -21,6 +21,13 @@ public interface MappedBytes extends AutoCloseable {
     /// @param bytes the length of the range; `position + bytes <= sizeBytes()`
     ByteBuffer slice(long position, int bytes);
 
+    /// Returns whether all pages of a range are in the page cache (`mincore`). Does not wait for
+    /// the disk. The kernel may evict a page at any time afterwards.
+    ///
+    /// @param position the start of the range, in bytes
+    /// @param bytes the length of the range; `position + bytes <= sizeBytes()`
+    boolean isCached(long position, int bytes);
+
     /// Returns the whole mapping as a read-only memory segment.
     MemorySegment segment();
 

@@ -189,6 +189,11 @@ final class RealDiskFile implements DiskFile {
         }
 
         @Override
+        public boolean isCached(long position, int bytes) {
+            return segment.asSlice(position, bytes).isLoaded();
+        }
+
+        @Override
         public MemorySegment segment() {
             return segment;
         }

@@ -44,6 +44,12 @@ public final class MappedRegion {
         return view.slice(position, length).asReadOnlyBuffer();
     }
 
+    /// Returns whether the page cache has all bytes of `[from, to)` that lie within the region.
+    boolean isCached(int from, int to) {
+        int end = Math.min(to, sizeBytes());
+        return from >= end || bytes.isCached(from, end - from);
+    }
+
     /// Adds a reference. Returns `false` if the last reference has already been released.
     boolean tryRetain() {
         for (var count = references.get(); count > 0; count = references.get()) {

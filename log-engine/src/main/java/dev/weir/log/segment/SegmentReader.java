@@ -139,9 +139,9 @@ public final class SegmentReader {
         }
     }
 
-    /// Reads from a segment that is mapped, or from the end of an active one. Such data was
-    /// recently written by this process and is normally in the page cache, so this rarely blocks on
-    /// disk I/O.
+    /// Reads from a segment that is mapped, or from the end of an active one. Settled data is read
+    /// only if it is in the page cache, and other data has just been written, so this rarely blocks
+    /// on disk I/O.
     ///
     /// @return empty if the data or its index is not in memory, or the segment is corrupt; an empty
     ///   slice if there are no batches between the offset and the limit
@@ -171,7 +171,9 @@ public final class SegmentReader {
         var keep = false;
         try {
             var settled = settledIndexAt(segment, request.offset());
-            if (settled != null && needsStoredEntries(segment, settled, request)) {
+            if (settled != null
+                    && (needsStoredEntries(segment, settled, request)
+                            || !isCached(region, settled, request))) {
                 return Optional.empty();
             }
             if (settled != null) {
@@ -311,11 +313,38 @@ public final class SegmentReader {
         if (!segment.index().isDownsampled()) {
             return false;
         }
-        int start = settled.entries().floorOffset(request.offset()).position();
-        int afterStart = ChecksummedBatchRange.covering(settled, start, start + 1).to().position();
-        int end = (int) Math.min(settled.end().position(), (long) afterStart + request.maxBytes());
-        int afterEnd = ChecksummedBatchRange.covering(settled, start, end).to().position();
-        return (afterStart - start) + (afterEnd - end) > MAX_EXCESS_BYTES;
+        return ReadBounds.of(settled, request).excessBytes() > MAX_EXCESS_BYTES;
+    }
+
+    /// Returns whether a read of settled data would not wait for the disk. Such a wait would delay
+    /// all connections of an event loop, and in a page fault also every garbage collection. Bytes
+    /// beyond the mapping were written since a recent read, and count as cached.
+    private static boolean isCached(
+            MappedRegion region, LogSegment.IndexSnapshot settled, Request request) {
+        if (settled.end().position() == 0) {
+            return true;
+        }
+        var bounds = ReadBounds.of(settled, request);
+        return region.isCached(bounds.from(), bounds.to());
+    }
+
+    /// The positions `[from, to)` that a read of settled data may touch, according to the index.
+    ///
+    /// @param excessBytes how much of that range may be read only to be verified
+    private record ReadBounds(int from, int to, int excessBytes) {
+
+        static ReadBounds of(LogSegment.IndexSnapshot settled, Request request) {
+            int start = settled.entries().floorOffset(request.offset()).position();
+            int afterStart =
+                    ChecksummedBatchRange.covering(settled, start, start + 1).to().position();
+            int end =
+                    (int)
+                            Math.min(
+                                    settled.end().position(),
+                                    (long) afterStart + request.maxBytes());
+            int afterEnd = ChecksummedBatchRange.covering(settled, start, end).to().position();
+            return new ReadBounds(start, afterEnd, (afterStart - start) + (afterEnd - end));
+        }
     }
 
     /// Reads settled data. The read is extended to index entries on both sides, so that it can be

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.sim;
 
+import dev.weir.log.disk.DiskFile;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,6 +41,9 @@ final class FileInode implements Inode {
 
     /// The pages that cannot be read until they are completely overwritten.
     final BitSet unreadablePages = new BitSet();
+
+    /// The pages that mappings report as not cached, until they are read.
+    final BitSet evictedPages = new BitSet();
 
     private final List<byte[]> mappings = new ArrayList<>();
 
@@ -126,10 +131,18 @@ final class FileInode implements Inode {
         }
     }
 
+    boolean isCached(int position, int bytes) {
+        int page = evictedPages.nextSetBit(position / DiskFile.PAGE_BYTES);
+        return page < 0 || page * DiskFile.PAGE_BYTES >= position + bytes;
+    }
+
     int read(int position, ByteBuffer destination) {
         var count = Math.max(0, Math.min(destination.remaining(), size - position));
         if (count > 0) {
             destination.put(cache, position, count);
+            evictedPages.clear(
+                    position / DiskFile.PAGE_BYTES,
+                    Math.ceilDiv(position + count, DiskFile.PAGE_BYTES));
         }
         return count;
     }

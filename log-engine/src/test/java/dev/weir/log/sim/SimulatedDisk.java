@@ -114,6 +114,11 @@ public final class SimulatedDisk implements Disk {
         ((FileInode) node(file)).unreadablePages.set(position / DiskFile.PAGE_BYTES);
     }
 
+    /// Makes mappings report the page at `position` as not cached, until it is read.
+    public synchronized void evict(Path file, int position) {
+        ((FileInode) node(file)).evictedPages.set(position / DiskFile.PAGE_BYTES);
+    }
+
     /// Flips bits in the cache only. This does not count as an operation. A test can use it to read
     /// the data as it was before [#corrupt], and then flip the bits back.
     public synchronized void corruptCache(Path file, int position, int mask) {

@@ -229,6 +229,15 @@ final class SimulatedFile implements DiskFile {
         }
 
         @Override
+        public boolean isCached(long position, int length) {
+            checkMapped();
+            FileBoundsChecks.checkSlice(path, position, length, bytes.length);
+            synchronized (disk) {
+                return node.isCached((int) position, length);
+            }
+        }
+
+        @Override
         public MemorySegment segment() {
             checkMapped();
             return MemorySegment.ofArray(bytes).asReadOnly();
