@@ -6,6 +6,7 @@ import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.compaction.CompactionTask;
 import dev.weir.log.compaction.UncertainAborts;
 import dev.weir.log.disk.WritePriority;
+import dev.weir.log.recovery.LogScrubber;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.PartitionFiles;
 
@@ -46,6 +47,7 @@ final class LogCleanupPlanner {
     private final LogWritabilityState lifecycle;
     private final PartitionFiles files;
     private final CompactionCheckpoint compactionFile;
+    private final LogScrubber scrubber;
     private final long maxOffsetMapBytes;
 
     /// The wall-clock time of the first retention check with a trusted clock, or 0. No segment
@@ -56,6 +58,12 @@ final class LogCleanupPlanner {
     private @Nullable CompactionTask runningCompaction;
     private long earliestCompactionMs = Long.MIN_VALUE;
 
+    /// The description of the corruption that ended the last pass, if any.
+    private @Nullable String lastCorruption;
+
+    /// Whether a repair ends the wait for [#earliestCompactionMs].
+    private boolean isAwaitingRepair;
+
     /// See [CompactionTask#hasRemainder], for the last pass that made progress.
     private volatile boolean hasRemainder;
 
@@ -64,11 +72,13 @@ final class LogCleanupPlanner {
             LogStartState start,
             LogWritabilityState lifecycle,
             PartitionFiles files,
+            LogScrubber scrubber,
             long maxOffsetMapBytes) {
         this.log = log;
         this.start = start;
         this.lifecycle = lifecycle;
         this.files = files;
+        this.scrubber = scrubber;
         this.maxOffsetMapBytes = maxOffsetMapBytes;
         this.compactionFile = log.compactionFile();
     }
@@ -270,7 +280,8 @@ final class LogCleanupPlanner {
         var mayBegin =
                 runningCompaction == null
                         && lifecycle.isWritable()
-                        && nowMs >= earliestCompactionMs
+                        && (nowMs >= earliestCompactionMs
+                                || (isAwaitingRepair && !scrubber.isCorrupt()))
                         && !canRemoveFirstSegment();
         if (!config.isEnabled() || !mayBegin) {
             return List.of();
@@ -336,20 +347,45 @@ final class LogCleanupPlanner {
         return log.config().priority() != WritePriority.NORMAL;
     }
 
-    /// Returns the leading segments that are sealed and older than `min.compaction.lag.ms`.
+    /// Returns the leading segments that are sealed, and either compacted already or older than
+    /// `min.compaction.lag.ms`.
+    ///
+    /// As in Kafka, a segment is as old as its highest timestamp. While that lies in the future,
+    /// the time of the append counts instead, so that one record cannot stop compaction for years.
     private List<LogSegment> sealedSegmentsBeyondMinLag(long nowMs) {
         long minLagMs = log.config().compaction().minLagMs();
+        var all = log.segments().all();
+        long oldEndOffset = endOffsetAppendedBy(all, nowMs - minLagMs);
         var segments = new ArrayList<LogSegment>();
-        for (var segment : log.segments().all()) {
+        for (var segment : all) {
+            boolean isOld =
+                    segment.maxTimestampMs() > nowMs
+                            ? segment.endOffset() <= oldEndOffset
+                            : nowMs - segment.maxTimestampMs() >= minLagMs;
+            boolean isCompacted = segment.endOffset() <= compactionFile.cleanedEndOffset();
             // An empty segment was left by a full disk, and the next segment reuses its file name.
             if (segment.sizeBytes() == 0
                     || !segment.isSealed()
-                    || (minLagMs > 0 && nowMs - segment.maxTimestampMs() < minLagMs)) {
+                    || (minLagMs > 0 && !isOld && !isCompacted)) {
                 break;
             }
             segments.add(segment);
         }
         return segments;
+    }
+
+    /// Returns an offset below which all records were appended at or before a wall-clock time.
+    /// Append times are not stored, so no record counts as older than the opening of the log.
+    private long endOffsetAppendedBy(List<LogSegment> segments, long timeMs) {
+        if (log.lastAppendMs() <= timeMs) {
+            return Long.MAX_VALUE;
+        }
+        for (var segment : segments.reversed()) {
+            if (segment.createdMs() > 0 && segment.createdMs() <= timeMs) {
+                return segment.baseOffset();
+            }
+        }
+        return 0;
     }
 
     /// Retains and returns all of the segments, or none if one of them cannot be retained.
@@ -377,11 +413,8 @@ final class LogCleanupPlanner {
             if (run.madeProgress()) {
                 hasRemainder = run.hasRemainder();
                 log.onCompacted(compactionFile.state().cleanedEndOffset());
-            } else if (usesReserve() && failure instanceof LogException.DiskFullException) {
-                earliestCompactionMs = run.startedMs() + RESERVE_BACKOFF_MS;
-            } else if (failure != null || !run.wasCancelled()) {
-                earliestCompactionMs = run.startedMs() + COMPACTION_BACKOFF_MS;
             }
+            updateBackoff(run);
             if (failure != null && !lifecycle.isClosed() && !leavesLogUsable(failure)) {
                 throw lifecycle.fail(failure);
             }
@@ -393,6 +426,23 @@ final class LogCleanupPlanner {
             run.cancel();
         }
         return true;
+    }
+
+    private void updateBackoff(CompactionTask ended) {
+        var failure = ended.failure().orElse(null);
+        if (ended.madeProgress() || (failure == null && ended.wasCancelled())) {
+            earliestCompactionMs = Long.MIN_VALUE;
+        } else if (usesReserve() && failure instanceof LogException.DiskFullException) {
+            earliestCompactionMs = ended.startedMs() + RESERVE_BACKOFF_MS;
+        } else {
+            earliestCompactionMs = ended.startedMs() + COMPACTION_BACKOFF_MS;
+        }
+        // The scrubber ignores corruption below the log start offset. A pass that fails on the
+        // same bytes again therefore waits for the whole delay.
+        var corruption =
+                failure instanceof LogException.CorruptLogException ? failure.getMessage() : null;
+        isAwaitingRepair = corruption != null && !corruption.equals(lastCorruption);
+        lastCorruption = corruption;
     }
 
     /// A corrupt batch does not make the log fail: the compaction has left the log unchanged, and

@@ -32,7 +32,7 @@ public record LogDirectoryConfig(
 
     private static final long DEFAULT_SEGMENT_HEAP_BYTES = 16 << 20;
 
-    /// Enough for about 400,000 keys. A pass must have space for all keys of one batch.
+    /// Enough for about 600,000 keys.
     private static final long DEFAULT_OFFSET_MAP_BYTES = 12 << 20;
 
     /// 1 GiB of preallocated space, 8,192 mappings, 4 GiB of mapped sealed segments, 1,024 open

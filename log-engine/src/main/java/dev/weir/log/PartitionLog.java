@@ -82,11 +82,16 @@ public final class PartitionLog implements AutoCloseable {
                 new LogStartState(
                         lifecycle, opening.outcome().logStartOffset(), opening.startProducers());
         this.log = new SegmentedLog(directory, partition, opening, config, lifecycle, startState);
+        this.scrub = new LogScrubber(files, log::segments, log::aborted);
         this.cleaner =
                 new LogCleanupPlanner(
-                        log, startState, lifecycle, files, directory.config().maxOffsetMapBytes());
+                        log,
+                        startState,
+                        lifecycle,
+                        files,
+                        scrub,
+                        directory.config().maxOffsetMapBytes());
         this.reader = new LogReader(path, files.context(), log::segments);
-        this.scrub = new LogScrubber(files, log::segments, log::aborted);
     }
 
     /// Opens and recovers a partition's log. Blocks on disk I/O; all recovered data is durable on
@@ -754,7 +759,7 @@ public final class PartitionLog implements AutoCloseable {
     /// @param endOffsetLimit the exclusive limit that no returned batch extends beyond: the high
     ///   watermark for a consumer, or [#logEndOffset] for a follower
     /// @param mayBlock whether the calling thread may block on disk I/O. If not, the result for
-    ///   data that is not memory-mapped is [ReadResult.WouldBlock].
+    ///   data that is not memory-mapped, or not in the page cache, is [ReadResult.WouldBlock].
     public ReadResult read(long offset, int maxBytes, long endOffsetLimit, boolean mayBlock) {
         lifecycle.requireOpen();
         // Read the end offset before the segment list, so that the list covers all offsets below

@@ -91,7 +91,7 @@ final class SegmentedLog {
     private Optional<LogException> unverifiedBatch;
 
     /// The wall-clock time of the last attempt to append, or else of opening the log.
-    private long lastAppendMs;
+    private volatile long lastAppendMs;
 
     /// The number of truncations and resets so far. Work begun in an earlier generation is ignored.
     private long generation;

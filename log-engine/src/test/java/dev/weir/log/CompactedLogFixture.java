@@ -35,6 +35,8 @@ final class CompactedLogFixture {
 
     final PartitionLog log;
     int leaderEpoch;
+    long timestampMs = 1_000;
+    long appendMs;
 
     /// The latest value of each key, or `null` if the key was deleted.
     final Map<String, @Nullable String> latestValues = new HashMap<>();
@@ -54,8 +56,8 @@ final class CompactedLogFixture {
     }
 
     private void put(RecordBatchBuilder builder, String key, @Nullable String value) {
-        builder.tryAppend(1_000, bytes(key), value == null ? null : bytes(value), List.of());
-        log.append(builder.build(), leaderEpoch, 0);
+        builder.tryAppend(timestampMs, bytes(key), value == null ? null : bytes(value), List.of());
+        log.append(builder.build(), leaderEpoch, appendMs);
         latestValues.put(key, value);
     }
 

@@ -2,12 +2,18 @@
 package dev.weir.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.producer.SequenceCheck;
+import dev.weir.log.recovery.LogScrubber;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskOperation;
 import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.record.Compression;
+import dev.weir.record.RecordBatchBuilder;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
@@ -58,7 +65,7 @@ class LogCompactionTest {
 
     @Test
     void continuesBelowTheDirtyRatioUntilAllKeysAreCompacted() {
-        var limits = LogFixture.BUDGETS.withMaxOffsetMapBytes(1_000);
+        var limits = LogFixture.BUDGETS.withMaxOffsetMapBytes(700);
         var table =
                 new CompactedLogFixture(
                         LogFixture.formatted(disk, Path.of("/other")).open(limits, Runnable::run));
@@ -84,6 +91,105 @@ class LogCompactionTest {
         table.flush();
         assertThat(table.log.compactionBacklog(5_000).isEmpty()).as("below the ratio").isTrue();
         assertThat(table.compact(5_000)).isEqualTo(-1);
+    }
+
+    @Test
+    void batchWithMoreKeysThanTheMapHoldsIsCompactedAcrossRestarts() {
+        var builder = new RecordBatchBuilder(Compression.NONE, 1 << 20);
+        for (int i = 0; i < 200; i++) {
+            builder.tryAppend(
+                    1_000, ("k" + i % 100).getBytes(UTF_8), ("v" + i).getBytes(UTF_8), List.of());
+        }
+        keyed.log.append(builder.build(), 0, 0);
+        keyed.put("active", "segment");
+        keyed.flush();
+        var expected = CompactedLogFixture.records(keyed.log).subList(100, 201);
+        var limits = LogFixture.BUDGETS.withMaxOffsetMapBytes(640);
+
+        var current = disk;
+        var table = keyed;
+        for (int pass = 0; pass < 7; pass++) {
+            current = current.crashed(CrashPolicy.none());
+            table = new CompactedLogFixture(fixture.on(current).open(limits, Runnable::run));
+            table.compact(5_000);
+        }
+
+        assertThat(CompactedLogFixture.records(table.log)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void futureTimestampDelaysCompactionOnlyByTheMinLag(boolean isStillWritten) {
+        useLags(10_000, CompactionConfig.NO_MAX_LAG);
+        keyed.timestampMs = Long.MAX_VALUE;
+        keyed.appendMs = 2_000;
+        fill(100, 10, 1);
+        long oldEnd = keyed.log.segments().getLast().baseOffset();
+        if (isStillWritten) {
+            keyed.appendMs = 11_000;
+            fill(100, 10, 2);
+        }
+
+        assertThat(keyed.compact(11_999)).isEqualTo(-1);
+        assertThat(keyed.log.compactionBacklog(12_000).endOffset()).isEqualTo(oldEnd);
+        assertThat(keyed.compact(12_000)).isPositive();
+    }
+
+    @Test
+    void compactedRecordDoesNotDelayCompactionWhenItsTimestampIsReached() {
+        keyed.timestampMs = 50_000;
+        keyed.put("future", "value");
+        keyed.timestampMs = 1_000;
+        fill(100, 10, 1);
+        assertThat(keyed.compact(5_000)).as("no min lag").isPositive();
+        useLags(10_000, CompactionConfig.NO_MAX_LAG);
+        fill(100, 10, 2);
+
+        assertThat(keyed.compact(50_001)).isPositive();
+    }
+
+    @Test
+    void repairEndsTheBackoffAfterCorruption() {
+        fill(100, 10, 1);
+        var file = keyed.log.segments().getFirst().file();
+        disk.corruptCache(file, 65, 1);
+        assertPassFindsCorruption();
+        assertThat(keyed.compact(5_000)).isEqualTo(-1);
+
+        disk.corruptCache(file, 65, 1);
+        scrubFirstSegment(0);
+
+        assertThat(keyed.compact(5_000)).isPositive();
+        fill(100, 10, 2);
+        assertThat(keyed.compact(5_000)).isPositive();
+    }
+
+    @Test
+    void corruptionThatTheScrubberIgnoresEndsTheBackoffOnlyOnce() {
+        fill(100, 10, 1);
+        disk.corruptCache(keyed.log.segments().getFirst().file(), 65, 1);
+
+        for (int pass = 0; pass < 2; pass++) {
+            assertPassFindsCorruption();
+            scrubFirstSegment(10);
+        }
+
+        assertThat(keyed.compact(5_000)).isEqualTo(-1);
+    }
+
+    private void assertPassFindsCorruption() {
+        assertThatThrownBy(() -> keyed.compact(5_000))
+                .isInstanceOf(LogException.CorruptLogException.class);
+    }
+
+    private void scrubFirstSegment(long startOffset) {
+        keyed.log
+                .scrub()
+                .scan(
+                        0,
+                        new LogScrubber.Options(
+                                LogScrubber.RepairReader.NONE, _ -> {}, startOffset, 0));
+        assertThat(keyed.log.scrub().isCorrupt()).isFalse();
     }
 
     @Test

@@ -164,7 +164,7 @@ class PurgeOffsetTest {
 
         var batch = LogFixture.copy(LogFixture.batch("value", 3));
         RecordBatch.stamp(batch, 0, 11, 1);
-        var withGap = RecordBatchFilter.filter(RecordBatch.at(batch, 0), (at, _, _) -> at != 12);
+        var withGap = RecordBatchFilter.filter(RecordBatch.at(batch, 0), index -> index != 1);
         keyed.log.appendReplicated(withGap, 0);
         replicate(14);
         assertThat(afterPowerLoss().purgeOffset()).isEqualTo(14);
@@ -229,7 +229,7 @@ class PurgeOffsetTest {
         replicate(0, 1);
         var batch = LogFixture.copy(LogFixture.batch("value", 3));
         RecordBatch.stamp(batch, 0, 2, 1);
-        var withGap = RecordBatchFilter.filter(RecordBatch.at(batch, 0), (at, _, _) -> at != 3);
+        var withGap = RecordBatchFilter.filter(RecordBatch.at(batch, 0), index -> index != 1);
         if (isLeader) {
             keyed.log.append(withGap, 1, 0);
         } else {

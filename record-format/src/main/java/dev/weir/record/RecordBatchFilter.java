@@ -3,10 +3,9 @@ package dev.weir.record;
 
 import static dev.weir.record.RecordBatchFormat.*;
 
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.function.IntPredicate;
 
 /// Removes records from a stored batch, for log compaction.
 ///
@@ -14,31 +13,20 @@ import java.util.Arrays;
 /// leader epoch and producer sequence numbers.
 public final class RecordBatchFilter {
 
-    /// Decides which records are retained.
-    @FunctionalInterface
-    public interface RecordPredicate {
-
-        /// Returns whether the record at `offset` is retained.
-        ///
-        /// @param key the key, or `null` if there is none; valid only during the call
-        /// @param isTombstone whether the record's value is null
-        boolean shouldRetain(long offset, @Nullable ByteBuffer key, boolean isTombstone);
-    }
-
     private RecordBatchFilter() {}
 
-    /// Returns a batch that contains only the records accepted by `predicate`. `batch` must be
-    /// complete.
+    /// Returns a batch that contains only the records that `predicate` accepts. It receives the
+    /// index of each record in the batch, from 0. `batch` must be complete.
     ///
     /// @return a big-endian batch from index 0 to the limit, which may have no records; the
     ///   original bytes if all records are retained or the filtered batch would be larger
     /// @throws RecordFormatException if the records cannot be read
-    public static ByteBuffer filter(RecordBatch batch, RecordPredicate predicate) {
+    public static ByteBuffer filter(RecordBatch batch, IntPredicate predicate) {
         var retained = new RetainedRecords(batch.sizeBytes());
         try (var cursor = RecordCursor.scanning(batch, Integer.MAX_VALUE)) {
             for (int i = 0; i < batch.recordCount(); i++) {
                 cursor.advance();
-                if (isRetained(batch, cursor, predicate)) {
+                if (predicate.test(i)) {
                     retained.add(cursor.bytes(), cursor.timestampDelta());
                 }
             }
@@ -48,28 +36,6 @@ public final class RecordBatchFilter {
         }
         var rebuilt = rebuild(batch, retained);
         return rebuilt.limit() > batch.sizeBytes() ? batch.bytes() : rebuilt;
-    }
-
-    /// Returns whether `predicate` accepts every record of a complete batch. Copies no records, and
-    /// stops at the first that it rejects.
-    ///
-    /// @throws RecordFormatException if the records cannot be read
-    public static boolean retainsAll(RecordBatch batch, RecordPredicate predicate) {
-        try (var cursor = RecordCursor.scanning(batch, Integer.MAX_VALUE)) {
-            for (int i = 0; i < batch.recordCount(); i++) {
-                cursor.advance();
-                if (!isRetained(batch, cursor, predicate)) {
-                    return false;
-                }
-            }
-            return true;
-        }
-    }
-
-    private static boolean isRetained(
-            RecordBatch batch, RecordCursor cursor, RecordPredicate predicate) {
-        long offset = batch.baseOffset() + cursor.offsetDelta();
-        return predicate.shouldRetain(offset, cursor.key(), cursor.value() == null);
     }
 
     /// Returns a batch with the offset range of `batch`, but without records and without a

@@ -116,6 +116,20 @@ final class RecordCursor implements AutoCloseable {
         return offsetDelta;
     }
 
+    /// Like [#offsetDelta], but throws [CorruptBatchException] unless it is in `(previous, last]`.
+    int checkedOffsetDelta(int previous, int last) {
+        if (offsetDelta <= previous || offsetDelta > last) {
+            throw new CorruptBatchException(
+                    "invalid offsetDelta "
+                            + offsetDelta
+                            + ": it must be above the previous one ("
+                            + previous
+                            + ") and at most lastOffsetDelta "
+                            + last);
+        }
+        return offsetDelta;
+    }
+
     /// Moves to the next record.
     ///
     /// @throws CorruptBatchException if the next bytes are not a complete record or cannot be
@@ -173,6 +187,23 @@ final class RecordCursor implements AutoCloseable {
 
     boolean hasKey() {
         return keyLength != ABSENT;
+    }
+
+    boolean hasValue() {
+        return valueLength != ABSENT;
+    }
+
+    /// Returns the buffer that contains the current record.
+    ByteBuffer buffer() {
+        return buffer;
+    }
+
+    int keyPosition() {
+        return keyPosition;
+    }
+
+    int keyLength() {
+        return keyLength;
     }
 
     @Nullable ByteBuffer key() {

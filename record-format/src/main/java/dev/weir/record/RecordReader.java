@@ -90,16 +90,7 @@ public final class RecordReader implements Iterator<Record>, AutoCloseable {
 
     private void advance() {
         cursor.advance();
-        if (cursor.offsetDelta() <= offsetDelta || cursor.offsetDelta() > lastOffsetDelta) {
-            throw new CorruptBatchException(
-                    "invalid offsetDelta "
-                            + cursor.offsetDelta()
-                            + ": it must be above the previous one ("
-                            + offsetDelta
-                            + ") and at most lastOffsetDelta "
-                            + lastOffsetDelta);
-        }
-        offsetDelta = cursor.offsetDelta();
+        offsetDelta = cursor.checkedOffsetDelta(offsetDelta, lastOffsetDelta);
         recordsRead++;
     }
 

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 
 /// Tests removing records from a batch with [RecordBatchFilter], for every codec.
 class RecordBatchFilterTest {
@@ -37,8 +38,7 @@ class RecordBatchFilterTest {
         return records;
     }
 
-    private static RecordBatch filtered(
-            RecordBatch batch, RecordBatchFilter.RecordPredicate predicate) {
+    private static RecordBatch filtered(RecordBatch batch, IntPredicate predicate) {
         var bytes = RecordBatchFilter.filter(batch, predicate);
         var result = BatchValidator.checkStored(bytes, 0, bytes.limit());
         assertThat(result).isInstanceOf(BatchValidationResult.Valid.class);
@@ -50,7 +50,7 @@ class RecordBatchFilterTest {
     void retainedRecordsAndHeaderFieldsAreUnchanged(Compression compression) {
         var batch = batch(compression);
 
-        var result = filtered(batch, (offset, _, isTombstone) -> offset % 3 == 0 && !isTombstone);
+        var result = filtered(batch, index -> index % 3 == 2 && index % 4 != 0);
 
         var expected =
                 records(batch).stream()
@@ -71,7 +71,7 @@ class RecordBatchFilterTest {
     void mayRemoveAllRecords(Compression compression) {
         var batch = batch(compression);
 
-        var result = filtered(batch, (_, _, _) -> false);
+        var result = filtered(batch, _ -> false);
 
         assertThat(records(result)).isEmpty();
         assertThat(result.sizeBytes()).isEqualTo(RecordBatchFormat.HEADER_BYTES);
@@ -83,15 +83,12 @@ class RecordBatchFilterTest {
     @EnumSource
     void returnsSameBytesWhenAllRecordsAreRetained(Compression compression) {
         var batch = batch(compression);
-        var seen = new ArrayList<String>();
+        var seen = new ArrayList<Integer>();
 
-        var result =
-                RecordBatchFilter.filter(
-                        batch,
-                        (_, key, _) -> seen.add(StandardCharsets.UTF_8.decode(key).toString()));
+        var result = RecordBatchFilter.filter(batch, seen::add);
 
         assertThat(result).isEqualTo(batch.bytes());
-        assertThat(seen).hasSize(RECORDS).startsWith("key-0", "key-1");
+        assertThat(seen).hasSize(RECORDS).startsWith(0, 1);
     }
 
     @ParameterizedTest
@@ -100,8 +97,25 @@ class RecordBatchFilterTest {
         var heap = batch(compression).bytes();
         var direct = ByteBuffer.allocateDirect(heap.remaining() + 9).put(9, heap, 0, heap.limit());
 
-        var result = filtered(RecordBatch.at(direct, 9), (offset, _, _) -> offset == 103);
+        var result = filtered(RecordBatch.at(direct, 9), index -> index == 3);
 
         assertThat(records(result)).extracting(Record::offset).containsExactly(103L);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void keyReaderAgreesWithRecordReaderOnAFilteredBatch(Compression compression) {
+        var batch = filtered(batch(compression), index -> index % 3 != 0);
+
+        try (var keys = new RecordKeyReader(batch)) {
+            for (var record : records(batch)) {
+                assertThat(keys.advance()).isTrue();
+                assertThat(keys.offset()).isEqualTo(record.offset());
+                assertThat(keys.isTombstone()).isEqualTo(record.value() == null);
+                assertThat(keys.buffer().slice(keys.keyPosition(), keys.keyBytes()))
+                        .isEqualTo(record.key());
+            }
+            assertThat(keys.advance()).isFalse();
+        }
     }
 }

@@ -11,14 +11,14 @@ import dev.weir.log.segment.PartitionFiles;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFilter;
 import dev.weir.record.RecordFormatException;
-import dev.weir.record.RecordReader;
 
 import org.jspecify.annotations.Nullable;
 
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -209,7 +209,8 @@ public final class CompactionTask implements Runnable {
     private @Nullable PendingSwap nextSwap() {
         var remaining = groups;
         if (remaining == null) {
-            var map = new OffsetMap(parameters.offsetMapBytes(), dirtyOffsetCount(), files.nonce());
+            var hash = new SipHash(files.nonce(), files.nonce());
+            var map = new OffsetMap(parameters.offsetMapBytes(), dirtyOffsetCount(), hash);
             offsetMap = map;
             buildOffsetMap(map);
             remaining = groupSegments().iterator();
@@ -288,34 +289,32 @@ public final class CompactionTask implements Runnable {
             if (isCancelled) {
                 return false;
             }
-            hasSpace = hasSpace && buildOffsetMap(map, batch);
             if (hasSpace) {
-                scannedEndOffset = Math.max(scannedEndOffset, batch.nextOffset());
+                long endOffset = buildOffsetMap(map, batch);
+                scannedEndOffset = Math.max(scannedEndOffset, endOffset);
+                hasSpace = endOffset == batch.nextOffset();
             }
             parameters.throttle().accept(batch.sizeBytes());
         }
         return hasSpace;
     }
 
-    private boolean buildOffsetMap(OffsetMap map, RecordBatch batch) {
+    /// Adds the keys of a batch, and returns the offset up to which it did. That may lie within the
+    /// batch, which can have more keys than an empty map holds.
+    private long buildOffsetMap(OffsetMap map, RecordBatch batch) {
         if (batch.isControl()) {
             markers.observe(batch);
-            return true;
+            return batch.nextOffset();
         }
         if (batch.nextOffset() <= initialState.cleanedEndOffset() || isAborted(batch)) {
-            return true;
+            return batch.nextOffset();
         }
-        try (var records = RecordReader.open(batch)) {
-            while (records.hasNext()) {
-                var record = records.next();
-                if (record.key() != null && !map.put(record.key(), record.offset())) {
-                    return false;
-                }
-            }
+        try {
+            return map.putAll(batch, initialState.cleanedEndOffset());
         } catch (RecordFormatException _) {
             // An unreadable batch is kept unchanged, and its unread records supersede nothing.
+            return batch.nextOffset();
         }
-        return true;
     }
 
     private boolean isAborted(RecordBatch batch) {
@@ -392,7 +391,7 @@ public final class CompactionTask implements Runnable {
 
     private boolean retainsAll(RecordBatch batch) {
         try {
-            return RecordBatchFilter.retainsAll(batch, this::shouldRetain);
+            return findObsolete(batch).isEmpty();
         } catch (RecordFormatException _) {
             // The rewrite must see the batch, in order to keep later tombstones.
             return false;
@@ -466,19 +465,18 @@ public final class CompactionTask implements Runnable {
     }
 
     private RecordBatch filter(RecordBatch batch) {
-        var replaced = new int[1];
         try {
+            var obsolete = findObsolete(batch);
+            if (obsolete.isEmpty()) {
+                return batch;
+            }
+            if (obsolete.cardinality() == batch.recordCount()) {
+                return RecordBatchFilter.withoutRecords(batch);
+            }
             var retained =
                     RecordBatch.at(
-                            RecordBatchFilter.filter(
-                                    batch,
-                                    (offset, key, isTombstone) -> {
-                                        var retain = shouldRetain(offset, key, isTombstone);
-                                        replaced[0] += retain ? 0 : 1;
-                                        return retain;
-                                    }),
-                            0);
-            if (batch.recordCount() - retained.recordCount() < replaced[0]) {
+                            RecordBatchFilter.filter(batch, index -> !obsolete.get(index)), 0);
+            if (retained.recordCount() == batch.recordCount()) {
                 tombstoneHorizon = Math.min(tombstoneHorizon, batch.baseOffset());
             }
             return retained;
@@ -489,21 +487,31 @@ public final class CompactionTask implements Runnable {
         }
     }
 
-    /// Raises [#purgeOffset] if it rejects an expired tombstone.
-    private boolean shouldRetain(long offset, @Nullable ByteBuffer key, boolean isTombstone) {
-        if (key == null || offsetMap == null) {
-            return true;
+    /// Returns the indexes of the superseded records and expired tombstones of a batch.
+    private BitSet findObsolete(RecordBatch batch) {
+        var obsolete = new BitSet();
+        if (batch.baseOffset() < scannedEndOffset) {
+            Objects.requireNonNull(offsetMap)
+                    .lookUpAll(
+                            batch,
+                            (index, offset, isTombstone, isSuperseded) -> {
+                                if (isSuperseded || (isTombstone && tryPurge(offset))) {
+                                    obsolete.set(index);
+                                }
+                            });
         }
-        if (offsetMap.latestOffset(key) > offset) {
-            return false;
-        }
+        return obsolete;
+    }
+
+    /// Returns whether a tombstone has expired, and if so raises [#purgeOffset] above it.
+    private boolean tryPurge(long offset) {
         // A purge offset that compaction did not set can have tombstones below it. Their removal
         // must raise it too, because a copy with the same purge offset would continue without them.
         long lastPurged = Math.max(offset, initialPurgeOffset);
-        if (isTombstone && lastPurged < tombstoneHorizon) {
-            purgeOffset = lastPurged + 1;
+        if (lastPurged >= tombstoneHorizon) {
             return false;
         }
+        purgeOffset = Math.max(purgeOffset, lastPurged + 1);
         return true;
     }
 }

@@ -1,151 +1,197 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.compaction;
 
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
+import static java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED;
+
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordKeyReader;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.nio.ByteBuffer;
-import java.security.DigestException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.zip.CRC32C;
 
 /// A fixed-size hash table from record keys to their latest offsets, used by log compaction like
 /// Kafka's `SkimpyOffsetMap`. It is in native memory, which [#close] frees.
 ///
-/// Keys are stored as 128 bits of their SHA-256 hash, so that a producer cannot craft a key that
-/// displaces another. That hash is slow, and most keys of a large log are not in the map. A Bloom
-/// filter over the CRC of the keys therefore rejects most absent keys first.
+/// A key is identified by its [SipHash] under a secret, so a producer can neither craft a key that
+/// displaces another, nor choose keys with adjacent slots. Of the 128 bits, 40 select the key's
+/// first slot and the other 88 are stored.
+///
+/// The table is far larger than the processor's caches. Keys are therefore handled in *chunks*,
+/// whose slots are loaded together, so that their cache misses overlap.
 ///
 /// Not thread-safe, but may be passed between threads.
 final class OffsetMap implements AutoCloseable {
 
-    private static final int SLOT_LONGS = 3;
-
-    /// Includes one byte of the filter.
-    private static final int SLOT_BYTES = SLOT_LONGS * Long.BYTES + 1;
-
+    private static final int SLOT_BYTES = 2 * Long.BYTES;
+    private static final int CACHE_LINE_BYTES = 64;
+    private static final int OFFSET_BITS = 40;
+    private static final long OFFSET_MASK = (1L << OFFSET_BITS) - 1;
     private static final int MIN_SLOTS = 16;
-    private static final int MAX_LOAD_PERCENT = 80;
-    private static final int HASH_BYTES = 32;
+    private static final int MAX_LOAD_PERCENT = 75;
+    private static final int CHUNK_KEYS = 64;
 
-    /// The multiplier of Fibonacci hashing (Knuth, TAOCP volume 3, section 6.4).
-    private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;
+    /// Receives the result of a lookup.
+    @FunctionalInterface
+    interface LookupListener {
 
-    private final MessageDigest digest = sha256();
-    private final CRC32C crc = new CRC32C();
-    private final byte[] hash = new byte[HASH_BYTES];
-    private final ByteBuffer words = ByteBuffer.wrap(hash);
+        /// @param index the number of records before this one in its batch
+        /// @param isSuperseded whether the map has a higher offset for the record's key
+        void onRecord(int index, long offset, boolean isTombstone, boolean isSuperseded);
+    }
+
+    private final SipHash hash;
     private final Arena arena = Arena.ofShared();
 
-    /// Three longs per slot: two for the hash, then the offset plus one, or 0 if the slot is free.
+    /// Two longs per slot. The first has 24 bits of the hash above the offset, which is relative to
+    /// [#originOffset], or is 0 if the slot is free. The second has 64 bits of the hash.
     private final MemorySegment slots;
 
-    /// Each key sets three bits of one long.
-    private final MemorySegment filter;
-
     private final long slotCount;
-    private final long slotMultiplier;
     private final long maxKeys;
     private long keyCount;
 
+    /// The offset before the first one that was added.
+    private long originOffset;
+
+    // The current chunk.
+    private final long[] firstHashes = new long[CHUNK_KEYS];
+    private final long[] secondHashes = new long[CHUNK_KEYS];
+    private final int[] indexes = new int[CHUNK_KEYS];
+    private final long[] offsets = new long[CHUNK_KEYS];
+    private final boolean[] tombstones = new boolean[CHUNK_KEYS];
+    private int chunkSize;
+
+    @SuppressWarnings("unused") // Keeps the compiler from removing the loads of prefetchSlots().
+    private long prefetched;
+
     /// @param maxBytes the approximate memory limit
     /// @param neededKeys an upper bound for the number of keys; no memory is taken for more
-    /// @param seed a random number, which keeps a producer from choosing keys with adjacent slots
-    OffsetMap(long maxBytes, long neededKeys, long seed) {
+    OffsetMap(long maxBytes, long neededKeys, SipHash hash) {
         long maxSlots = maxBytes / SLOT_BYTES;
         long neededSlots = Math.ceilDiv(Math.min(neededKeys, maxSlots) * 100, MAX_LOAD_PERCENT);
+        this.hash = hash;
         this.slotCount = Math.max(MIN_SLOTS, Math.min(maxSlots, neededSlots));
-        this.slotMultiplier = seed | 1;
         this.maxKeys = slotCount * MAX_LOAD_PERCENT / 100;
-        var memory = arena.allocate(slotCount * SLOT_BYTES, Long.BYTES);
-        this.slots = memory.asSlice(0, slotCount * SLOT_LONGS * Long.BYTES);
-        this.filter = memory.asSlice(slots.byteSize());
+        // The padding lets prefetchSlots() read beyond the last slot.
+        this.slots = arena.allocate(slotCount * SLOT_BYTES + CACHE_LINE_BYTES, CACHE_LINE_BYTES);
     }
 
-    private static MessageDigest sha256() {
-        try {
-            return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("SHA-256 is not available in this JDK", e);
-        }
-    }
-
-    /// Sets the latest offset of a key. The offsets of a key must be added in ascending order.
+    /// Adds the keys of a batch until the map is full, or spans 2^40 offsets. An empty map accepts
+    /// at least one. Batches must be added in offset order.
     ///
-    /// @return `false`, with the map unchanged, if the key is new and the map is full
-    boolean put(ByteBuffer key, long offset) {
-        long index = slotOf(key);
-        if (offsetAt(index) < 0) {
-            if (keyCount == maxKeys) {
-                return false;
+    /// @param fromOffset records below this offset are skipped
+    /// @return the offset of the first record that did not fit, or else the end of the batch
+    /// @throws dev.weir.record.RecordFormatException if a record cannot be read; earlier ones may
+    ///   have been added
+    long putAll(RecordBatch batch, long fromOffset) {
+        try (var keys = new RecordKeyReader(batch)) {
+            while (readChunk(keys, fromOffset)) {
+                int added = putChunk();
+                if (added < chunkSize) {
+                    return offsets[added];
+                }
             }
-            keyCount++;
-            slots.setAtIndex(JAVA_LONG, index, words.getLong(0));
-            slots.setAtIndex(JAVA_LONG, index + 1, words.getLong(Long.BYTES));
-            addToFilter(filterHash(key));
         }
-        slots.setAtIndex(JAVA_LONG, index + 2, offset + 1);
-        return true;
+        return batch.nextOffset();
     }
 
-    /// Returns the latest offset of a key, or -1 if it is not in the map.
-    long latestOffset(ByteBuffer key) {
-        return mayContain(filterHash(key)) ? offsetAt(slotOf(key)) : -1;
-    }
-
-    private long offsetAt(long index) {
-        return slots.getAtIndex(JAVA_LONG, index + 2) - 1;
-    }
-
-    /// Returns the index of the key's slot, or of the free slot that it would use. Leaves the key's
-    /// hash in `words`.
-    private long slotOf(ByteBuffer key) {
-        digest.update(key.duplicate());
-        try {
-            digest.digest(hash, 0, HASH_BYTES);
-        } catch (DigestException e) {
-            throw new IllegalStateException("failed to compute the SHA-256 hash of a key", e);
+    /// Reports each record of a batch that has a key, in offset order.
+    ///
+    /// @throws dev.weir.record.RecordFormatException if a record cannot be read
+    void lookUpAll(RecordBatch batch, LookupListener listener) {
+        try (var keys = new RecordKeyReader(batch)) {
+            while (readChunk(keys, 0)) {
+                lookUpChunk(listener);
+            }
         }
-        long high = words.getLong(0);
-        long low = words.getLong(Long.BYTES);
-        long slot = Math.unsignedMultiplyHigh(high * slotMultiplier, slotCount);
+    }
+
+    /// Returns `false` if no key is left.
+    private boolean readChunk(RecordKeyReader keys, long fromOffset) {
+        int count = 0;
+        while (count < CHUNK_KEYS && keys.advance()) {
+            if (keys.offset() >= fromOffset) {
+                hash.hash(keys.buffer(), keys.keyPosition(), keys.keyBytes());
+                firstHashes[count] = hash.first();
+                secondHashes[count] = hash.second();
+                indexes[count] = keys.index();
+                offsets[count] = keys.offset();
+                tombstones[count] = keys.isTombstone();
+                count++;
+            }
+        }
+        chunkSize = count;
+        prefetchSlots();
+        return count > 0;
+    }
+
+    /// Java has no prefetch instruction, but loads that nothing waits for have the same effect.
+    private void prefetchSlots() {
+        long sum = 0;
+        for (int key = 0; key < chunkSize; key++) {
+            long position = firstPosition(key);
+            sum += get(position) + get(position + CACHE_LINE_BYTES);
+        }
+        prefetched = sum;
+    }
+
+    /// Returns the number of leading keys of the chunk that were added.
+    private int putChunk() {
+        if (keyCount == 0) {
+            originOffset = offsets[0] - 1;
+        }
+        for (int key = 0; key < chunkSize; key++) {
+            long position = find(key);
+            long relativeOffset = offsets[key] - originOffset;
+            boolean isNew = get(position) == 0;
+            if (relativeOffset < 1
+                    || relativeOffset > OFFSET_MASK
+                    || (isNew && keyCount == maxKeys)) {
+                return key;
+            }
+            keyCount += isNew ? 1 : 0;
+            slots.set(
+                    JAVA_LONG_UNALIGNED,
+                    position,
+                    (firstHashes[key] & ~OFFSET_MASK) | relativeOffset);
+            slots.set(JAVA_LONG_UNALIGNED, position + Long.BYTES, secondHashes[key]);
+        }
+        return chunkSize;
+    }
+
+    private void lookUpChunk(LookupListener listener) {
+        for (int key = 0; key < chunkSize; key++) {
+            long entry = get(find(key));
+            boolean isSuperseded =
+                    entry != 0 && originOffset + (entry & OFFSET_MASK) > offsets[key];
+            listener.onRecord(indexes[key], offsets[key], tombstones[key], isSuperseded);
+        }
+    }
+
+    /// Returns the byte position of the slot of a key of the chunk, or of the free slot for it.
+    private long find(int key) {
+        long first = firstHashes[key];
+        long end = slotCount * SLOT_BYTES;
+        long position = firstPosition(key);
         while (true) {
-            long index = slot * SLOT_LONGS;
-            if (offsetAt(index) < 0
-                    || (slots.getAtIndex(JAVA_LONG, index) == high
-                            && slots.getAtIndex(JAVA_LONG, index + 1) == low)) {
-                return index;
+            long entry = get(position);
+            if (entry == 0
+                    || ((entry ^ first) >>> OFFSET_BITS == 0
+                            && get(position + Long.BYTES) == secondHashes[key])) {
+                return position;
             }
-            slot = slot + 1 == slotCount ? 0 : slot + 1;
+            position = position + SLOT_BYTES == end ? 0 : position + SLOT_BYTES;
         }
     }
 
-    private long filterHash(ByteBuffer key) {
-        crc.reset();
-        crc.update(key.duplicate());
-        return crc.getValue() * GOLDEN_RATIO;
+    private long firstPosition(int key) {
+        long unstoredBits = firstHashes[key] << (Long.SIZE - OFFSET_BITS);
+        return Math.unsignedMultiplyHigh(unstoredBits, slotCount) * SLOT_BYTES;
     }
 
-    private void addToFilter(long filterHash) {
-        long index = filterIndex(filterHash);
-        filter.setAtIndex(
-                JAVA_LONG, index, filter.getAtIndex(JAVA_LONG, index) | filterBits(filterHash));
-    }
-
-    private boolean mayContain(long filterHash) {
-        long bits = filterBits(filterHash);
-        return (filter.getAtIndex(JAVA_LONG, filterIndex(filterHash)) & bits) == bits;
-    }
-
-    private long filterIndex(long filterHash) {
-        return Math.unsignedMultiplyHigh(filterHash, slotCount / Long.BYTES);
-    }
-
-    /// Each shift of `1L` uses only the lowest six bits of its distance.
-    private static long filterBits(long filterHash) {
-        return (1L << filterHash) | (1L << (filterHash >>> 6)) | (1L << (filterHash >>> 12));
+    /// The positions are aligned. The unaligned layout only saves the check.
+    private long get(long position) {
+        return slots.get(JAVA_LONG_UNALIGNED, position);
     }
 
     /// Frees the memory. Must be called once.

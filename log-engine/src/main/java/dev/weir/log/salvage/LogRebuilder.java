@@ -279,8 +279,7 @@ public final class LogRebuilder {
         var _ =
                 builder.tryAppend(
                         RecordBatchFormat.NO_TIMESTAMP_MS, (byte[]) null, null, List.of());
-        var empty =
-                RecordBatchFilter.filter(RecordBatch.at(builder.build(), 0), (_, _, _) -> false);
+        var empty = RecordBatchFilter.filter(RecordBatch.at(builder.build(), 0), _ -> false);
         RecordBatch.stamp(empty, 0, offset, leaderEpoch);
         return RecordBatch.at(empty, 0);
     }

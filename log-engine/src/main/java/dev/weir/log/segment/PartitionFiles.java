@@ -100,7 +100,7 @@ public final class PartitionFiles {
         }
     }
 
-    /// Returns a unique random number for a file name.
+    /// Returns a unique, unpredictable number for a file name or a secret.
     public long nonce() {
         return nonces.getAsLong();
     }

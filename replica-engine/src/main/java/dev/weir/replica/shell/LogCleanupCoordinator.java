@@ -20,9 +20,10 @@ final class LogCleanupCoordinator {
     LogCleanupCoordinator(
             PartitionLog log,
             PartitionExecutors threads,
-            Consumer<PartitionMailboxMessage> mailbox) {
+            Consumer<PartitionMailboxMessage> mailbox,
+            Consumer<LogException> onCorruption) {
         retention = new RetentionEnforcer(log, threads.blockingIo(), mailbox);
-        compactor = new LogCompactor(log, threads.compactionScheduler(), mailbox);
+        compactor = new LogCompactor(log, threads.compactionScheduler(), mailbox, onCorruption);
     }
 
     /// Returns whether a background thread is working on the log's files.

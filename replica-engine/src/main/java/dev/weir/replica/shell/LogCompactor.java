@@ -29,6 +29,7 @@ final class LogCompactor {
     private final PartitionLog log;
     private final CompactionScheduler scheduler;
     private final Consumer<PartitionMailboxMessage> mailbox;
+    private final Consumer<LogException> onCorruption;
 
     private enum State {
         IDLE,
@@ -44,17 +45,20 @@ final class LogCompactor {
     private @Nullable CompactionTask task;
     private boolean isCancelled;
 
-    /// Whether the last pass left records for the next, which then starts at once and is not
+    /// Whether another pass was due when the last one ended. It then starts at once and is not
     /// throttled.
-    private boolean hasRemainder;
+    private boolean isCatchingUp;
 
+    /// @param onCorruption starts the repair of corruption that a pass has found
     LogCompactor(
             PartitionLog log,
             CompactionScheduler scheduler,
-            Consumer<PartitionMailboxMessage> mailbox) {
+            Consumer<PartitionMailboxMessage> mailbox,
+            Consumer<LogException> onCorruption) {
         this.log = log;
         this.scheduler = scheduler;
         this.mailbox = mailbox;
+        this.onCorruption = onCorruption;
     }
 
     /// Returns whether a background thread is working on the log's files.
@@ -84,7 +88,7 @@ final class LogCompactor {
                         firstCompleteEpoch,
                         reopenedEpoch,
                         () -> acquireSlot(wallMs),
-                        hasRemainder ? _ -> {} : new Throttle())
+                        isCatchingUp ? _ -> {} : new Throttle())
                 .ifPresent(this::runStep);
         releaseUnusedSlot();
     }
@@ -167,8 +171,12 @@ final class LogCompactor {
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
                 .log("Compaction removed {} records", done.removedRecords());
-        hasRemainder = done.hasRemainder();
-        if (hasRemainder) {
+        // The other replicas have the original bytes only until they compact the same range.
+        done.failure()
+                .filter(LogException.CorruptLogException.class::isInstance)
+                .ifPresent(onCorruption);
+        isCatchingUp = done.madeProgress() && !log.compactionBacklog(done.startedMs()).isEmpty();
+        if (isCatchingUp) {
             mailbox.accept(new PartitionMailboxMessage.Clean());
         }
     }

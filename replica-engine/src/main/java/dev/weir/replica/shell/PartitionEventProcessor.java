@@ -105,7 +105,9 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
         this.replacedLogs = new ReplacedLogMonitor(log, context);
         this.truncation =
                 new TruncationTask(log, replacedLogs, context.threads().blockingIo(), this::post);
-        this.cleanup = new LogCleanupCoordinator(log, context.threads(), this::post);
+        this.cleanup =
+                new LogCleanupCoordinator(
+                        log, context.threads(), this::post, context.onLogFailure());
         this.pushStreams = new FollowerPushStreams(log, context, this::post);
         this.credit =
                 new CatchUpCreditIssuer(

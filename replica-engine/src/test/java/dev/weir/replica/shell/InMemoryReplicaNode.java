@@ -81,7 +81,7 @@ public final class InMemoryReplicaNode {
                 LogDirectory.open(
                         disk,
                         PartitionFixture.DIRECTORY,
-                        PartitionFixture.SMALL.withMaxOffsetMapBytes(64 << 10),
+                        PartitionFixture.SMALL.withMaxOffsetMapBytes(44 << 10),
                         Runnable::run,
                         () -> ++nonces);
         log = PartitionLog.open(directory, PartitionFixture.ID, LOG_CONFIG, TestBatches.WALL_MS);

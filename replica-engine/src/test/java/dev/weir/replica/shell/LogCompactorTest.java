@@ -4,6 +4,7 @@ package dev.weir.replica.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.LogConfig;
+import dev.weir.log.LogException;
 import dev.weir.log.RetentionPolicy;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.replica.core.Acks;
@@ -63,6 +64,41 @@ class LogCompactorTest {
         }
 
         assertThat(partition.compactionBacklog().bytes()).isZero();
+    }
+
+    @Test
+    void passThatBecomesDueDuringAnotherFollowsWithoutACheck() {
+        fillSegments();
+        cluster.leader().syncsHeld = true;
+        cluster.leader().partition.checkCompaction();
+        fillSegments();
+
+        cluster.leader().syncsHeld = false;
+        cluster.settle();
+
+        assertThat(cluster.leader().partition.compactionBacklog().bytes()).isZero();
+    }
+
+    @Test
+    void corruptionThatAPassFindsIsReportedForRepair() {
+        fillSegments();
+        var node = cluster.leader();
+        node.disk.corruptCache(node.log.segments().getFirst().file(), 65, 1);
+
+        node.partition.checkCompaction();
+        cluster.settle();
+
+        assertThat(node.failures)
+                .singleElement()
+                .isInstanceOf(LogException.CorruptLogException.class);
+        assertThat(node.partition.status().offlineReason()).isEmpty();
+    }
+
+    private void fillSegments() {
+        for (int i = 0; i < 300; i++) {
+            put(i % 10);
+            cluster.settle();
+        }
     }
 
     private void put(int key) {

@@ -101,7 +101,7 @@ class OffsetInspectorTest {
     }
 
     private static ByteBuffer withoutTheSecond(ByteBuffer batch) {
-        return RecordBatchFilter.filter(RecordBatch.at(batch, 0), (offset, _, _) -> offset != 1);
+        return RecordBatchFilter.filter(RecordBatch.at(batch, 0), index -> index != 1);
     }
 
     private static ByteBuffer control(ByteBuffer batch) {
