@@ -187,8 +187,8 @@ final class ClusterMutations {
                                     "repairs a corrupt range with its own corrupt bytes",
                                     "M",
                                     "log-engine/src/main/java/dev/weir/log/recovery/LogScrubber.java",
-                                    "? copy(part).filter(",
-                                    "? copy(part).map(it -> buffer.duplicate()).filter(")
+                                    "copy(part, reader).filter(",
+                                    "copy(part, reader).map(it -> buffer.duplicate()).filter(")
                             .withLikelySeed(37),
                     new Mutation(
                                     "recovery truncates a log at a corrupt batch",

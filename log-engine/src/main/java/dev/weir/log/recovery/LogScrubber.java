@@ -66,12 +66,18 @@ public final class LogScrubber {
 
     /// The options of a scan.
     ///
-    /// @param repairReader the source of copies for repairs
+    /// @param repairReaders the sources of copies for repairs, which are tried in order
     /// @param throttle receives the number of bytes read, and may block to limit the rate
     /// @param startOffset the first readable offset; no replica serves records below it
     /// @param nowMs the wall-clock time
     public record Options(
-            RepairReader repairReader, IntConsumer throttle, long startOffset, long nowMs) {}
+            List<RepairReader> repairReaders, IntConsumer throttle, long startOffset, long nowMs) {
+
+        /// Creates options with one source of copies.
+        public Options(RepairReader reader, IntConsumer throttle, long startOffset, long nowMs) {
+            this(List.of(reader), throttle, startOffset, nowMs);
+        }
+    }
 
     /// The result of scanning a segment.
     ///
@@ -266,10 +272,7 @@ public final class LogScrubber {
             var last = first;
             while (true) {
                 var part = last;
-                var copy =
-                        isComplete
-                                ? copy(part).filter(it -> verifyCopy(part, it))
-                                : Optional.<ByteBuffer>empty();
+                var copy = isComplete ? findVerifiedCopy(part) : Optional.<ByteBuffer>empty();
                 isComplete = copy.isPresent();
                 if (isComplete) {
                     copies.add(copy.orElseThrow());
@@ -318,6 +321,16 @@ public final class LogScrubber {
             return next(from, range.sizeBytes()).filter(this::readAndVerify).isPresent();
         }
 
+        private Optional<ByteBuffer> findVerifiedCopy(ChecksummedBatchRange part) {
+            for (var reader : options.repairReaders()) {
+                var copy = copy(part, reader).filter(it -> verifyCopy(part, it));
+                if (copy.isPresent()) {
+                    return copy;
+                }
+            }
+            return Optional.empty();
+        }
+
         private boolean verifyCopy(ChecksummedBatchRange part, ByteBuffer copy) {
             if (!part.isIntactFrom(options.startOffset(), copy)) {
                 return part.matchesExceptChecksums(buffer, copy)
@@ -333,8 +346,8 @@ public final class LogScrubber {
         /// Returns a copy of a range, which is in the buffer. No replica serves the batches below
         /// the log start offset, so those are the local ones. Their headers may be corrupt, so
         /// their extent follows from the size of the other batches.
-        private Optional<ByteBuffer> copy(ChecksummedBatchRange part) {
-            var served = readServedBatches(part).orElse(null);
+        private Optional<ByteBuffer> copy(ChecksummedBatchRange part, RepairReader reader) {
+            var served = readServedBatches(part, reader).orElse(null);
             if (served == null) {
                 return Optional.empty();
             }
@@ -352,14 +365,15 @@ public final class LogScrubber {
         }
 
         /// Reads the batches of a range that end above the log start offset from other replicas.
-        private Optional<ByteBuffer> readServedBatches(ChecksummedBatchRange part) {
+        private Optional<ByteBuffer> readServedBatches(
+                ChecksummedBatchRange part, RepairReader reader) {
             var served = ByteBuffer.allocate(part.sizeBytes());
             long endOffset = part.to().offset();
             for (long offset = part.from().offset();
                     offset < endOffset && served.hasRemaining(); ) {
                 // A batch can contain the start offset, and replicas reject offsets below it.
                 long readOffset = Math.max(offset, options.startOffset());
-                var read = options.repairReader().read(readOffset, served.remaining()).orElse(null);
+                var read = reader.read(readOffset, served.remaining()).orElse(null);
                 long next =
                         read == null ? offset : appendValidBatches(read, offset, endOffset, served);
                 if (next == offset) {

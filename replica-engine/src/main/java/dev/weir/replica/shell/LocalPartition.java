@@ -685,7 +685,11 @@ public final class LocalPartition implements Partition {
         return log.scrub()
                 .scan(
                         baseOffset,
-                        new LogScrubber.Options(repairSource, throttle, startOffset, nowMs));
+                        new LogScrubber.Options(
+                                repairSource.repairReaders(compaction.isEnabled()),
+                                throttle,
+                                startOffset,
+                                nowMs));
     }
 
     /// Rebuilds the corrupt parts of the index of aborted transactions, and queues their

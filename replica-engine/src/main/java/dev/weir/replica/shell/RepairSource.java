@@ -12,6 +12,8 @@ import dev.weir.replica.core.ReplicaStateSnapshot;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +24,7 @@ import java.util.function.Supplier;
 /// on this node.
 ///
 /// Thread-safe.
-final class RepairSource implements LogScrubber.RepairReader {
+final class RepairSource {
 
     private final TopicIdPartition partition;
     private final ReplicaLinks links;
@@ -102,12 +104,35 @@ final class RepairSource implements LogScrubber.RepairReader {
         return new HeapLogSlice(batches.slice(0, end), baseOffset, nextOffset);
     }
 
-    /// Blocks until a replica has returned the batches or all have failed.
-    @Override
-    public Optional<ByteBuffer> read(long offset, int maxBytes) {
+    /// Returns the sources for a repair. The first reads from any replica that responds.
+    ///
+    /// @param isCompacted whether that replica may have replaced the original batches, so that each
+    ///   of the others is worth asking too
+    List<LogScrubber.RepairReader> repairReaders(boolean isCompacted) {
+        var readers = new ArrayList<LogScrubber.RepairReader>();
+        readers.add((offset, maxBytes) -> readStored(candidateReplicas(), offset, maxBytes));
+        if (isCompacted) {
+            candidateReplicas().stream().skip(1).map(this::readerOf).forEach(readers::add);
+        }
+        return readers;
+    }
+
+    private LogScrubber.RepairReader readerOf(int nodeId) {
+        return (offset, maxBytes) ->
+                readStored(new ArrayDeque<>(List.of(nodeId)), offset, maxBytes);
+    }
+
+    /// Blocks until a candidate has returned the batches or all have failed.
+    private Optional<ByteBuffer> readStored(Queue<Integer> candidates, long offset, int maxBytes) {
         try {
             // A repair restores the stored bytes, including those of aborted transactions.
-            var slice = read(offset, maxBytes, Long.MAX_VALUE, IsolationLevel.READ_UNCOMMITTED);
+            var slice =
+                    readFromNext(
+                            candidates,
+                            offset,
+                            maxBytes,
+                            Long.MAX_VALUE,
+                            IsolationLevel.READ_UNCOMMITTED);
             return Optional.of(slice.join().buffer());
         } catch (CompletionException _) {
             return Optional.empty();

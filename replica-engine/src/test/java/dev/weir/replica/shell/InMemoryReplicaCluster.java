@@ -5,6 +5,7 @@ import dev.weir.common.DeletionBoundary;
 import dev.weir.common.IsrMember;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
+import dev.weir.log.ReadResult;
 import dev.weir.log.sim.SimulatedDisk;
 import dev.weir.replica.CatchUpThrottle;
 import dev.weir.replica.CatchUpThrottles;
@@ -16,6 +17,7 @@ import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.AlterIsrOutcome;
 import dev.weir.replica.core.AssignmentBuilder;
 import dev.weir.replica.core.Durability;
+import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaEffect;
@@ -64,6 +66,10 @@ public final class InMemoryReplicaCluster {
 
     int minInsync = 2;
     LogConfig logConfig = InMemoryReplicaNode.LOG_CONFIG;
+
+    /// Whether replicas can read stored batches from each other.
+    boolean servesRepairs;
+
     Durability durability = Durability.FSYNC;
     public int leaderId;
     int leaderEpoch;
@@ -246,6 +252,25 @@ public final class InMemoryReplicaCluster {
                 bytesHeld += push.batches().sizeBytes();
                 peakBytesHeld = Math.max(peakBytesHeld, bytesHeld);
             }
+        }
+
+        @Override
+        public CompletableFuture<ByteBuffer> readFromReplica(
+                int nodeId,
+                TopicIdPartition id,
+                long offset,
+                int maxBytes,
+                IsolationLevel isolation) {
+            if (!servesRepairs) {
+                return ReplicaLinks.super.readFromReplica(nodeId, id, offset, maxBytes, isolation);
+            }
+            var slice =
+                    ((ReadResult.Batches)
+                                    node(nodeId).log.read(offset, maxBytes, Long.MAX_VALUE, true))
+                            .slice();
+            var copy = ByteBuffer.allocate(slice.sizeBytes()).put(slice.buffer()).flip();
+            slice.release();
+            return CompletableFuture.completedFuture(copy);
         }
 
         @Override

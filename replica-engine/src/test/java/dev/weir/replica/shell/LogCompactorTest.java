@@ -17,10 +17,16 @@ class LogCompactorTest {
     /// More than twice as many as the node's offset map holds.
     private static final int KEYS = 4_500;
 
-    private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(1);
+    private InMemoryReplicaCluster cluster;
 
     @BeforeEach
-    void electLeader() {
+    void startOneReplica() {
+        start(1);
+        cluster.elect(1, 1);
+    }
+
+    private void start(int nodes) {
+        cluster = new InMemoryReplicaCluster(nodes);
         cluster.logConfig =
                 new LogConfig(
                         10_000,
@@ -29,7 +35,6 @@ class LogCompactorTest {
                         true,
                         RetentionPolicy.FOREVER,
                         new CompactionConfig(true, 0, 0, CompactionConfig.NO_MAX_LAG));
-        cluster.elect(1, 1);
     }
 
     @Test
@@ -92,6 +97,20 @@ class LogCompactorTest {
                 .singleElement()
                 .isInstanceOf(LogException.CorruptLogException.class);
         assertThat(node.partition.status().offlineReason()).isEmpty();
+    }
+
+    @Test
+    void repairUsesTheReplicaThatHasNotCompactedYet() {
+        start(3);
+        cluster.servesRepairs = true;
+        cluster.elect(1, 1, 2, 3);
+        fillSegments();
+        cluster.leader().partition.checkCompaction();
+        cluster.settle();
+        var node = cluster.node(2);
+        node.disk.corruptCache(node.log.segments().getFirst().file(), 65, 1);
+
+        assertThat(node.partition.scrub(0, _ -> {}).repairedRanges()).isOne();
     }
 
     private void fillSegments() {
