@@ -14,6 +14,7 @@ import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.log.disk.Disk;
 import dev.weir.metadata.quorum.MetadataQuorum;
+import dev.weir.replica.Clocks;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DirectoryOpener;
 
@@ -65,6 +66,7 @@ public final class TestCluster implements AutoCloseable {
         private IntFunction<Map<String, String>> settings = _ -> Map.of();
         private String voterHost = "127.0.0.1";
         private IntFunction<Disk> disks;
+        private DirectoryOpener opener = DataDirectory::open;
         private TestCertificates authority;
         private Path adminProfile;
         private Authenticator authenticator = Authenticator.NONE;
@@ -104,6 +106,12 @@ public final class TestCluster implements AutoCloseable {
         /// metadata stays on the real file system.
         public Builder disks(IntFunction<Disk> byNode) {
             disks = byNode;
+            return this;
+        }
+
+        /// Gives the data directories other clocks than the rest of the node. Excludes [#disks].
+        public Builder storageClocks(Clocks clocks) {
+            opener = TestDataDirectories.withClocks(clocks);
             return this;
         }
 
@@ -267,7 +275,7 @@ public final class TestCluster implements AutoCloseable {
                         !denied.contains(action) && authorizers.apply(id).allows(caller, action);
         DirectoryOpener opener =
                 options.disks == null
-                        ? DataDirectory::open
+                        ? options.opener
                         : (directoryConfig, ports, incarnation) ->
                                 TestDataDirectories.open(
                                         directoryConfig,

@@ -4,10 +4,12 @@ package dev.weir.broker;
 import dev.weir.log.checkpoint.BootId;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
 import dev.weir.log.disk.Disk;
+import dev.weir.log.disk.RealDisk;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.storage.DataDirectory;
 import dev.weir.replica.storage.DataDirectoryConfig;
 import dev.weir.replica.storage.DirectoryDependencies;
+import dev.weir.replica.storage.DirectoryOpener;
 
 import java.nio.file.Path;
 import java.util.UUID;
@@ -42,5 +44,18 @@ public final class TestDataDirectories {
         return DataDirectory.open(
                 config,
                 new DataDirectory.Environment(disk, bootId, Clocks.SYSTEM, incarnation, ports));
+    }
+
+    /// Returns an opener of directories on the real disk that use the given clocks.
+    static DirectoryOpener withClocks(Clocks clocks) {
+        return (config, ports, incarnation) ->
+                DataDirectory.open(
+                        config,
+                        new DataDirectory.Environment(
+                                new RealDisk(),
+                                BootId.ofThisMachine(),
+                                clocks,
+                                incarnation,
+                                ports));
     }
 }

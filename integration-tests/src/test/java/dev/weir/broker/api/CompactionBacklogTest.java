@@ -9,8 +9,11 @@ import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerRecord;
+import dev.weir.client.Transaction;
 import dev.weir.client.WeirClient;
+import dev.weir.replica.Clocks;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,38 +21,86 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 class CompactionBacklogTest {
 
     private static final String METRIC = "weir_compaction_backlog_bytes ";
+    private static final String FINDING = "COMPACTION_BEHIND";
 
     @Test
     void backlogBehindAnOpenTransactionIsReportedAndThenCleared(@TempDir Path directory)
             throws InterruptedException {
-        var value = new byte[600_000];
-        new Random(1).nextBytes(value);
         var settings = Map.of("log.retention.check.interval.ms", "3600000");
         try (var node = TestCluster.singleNode(directory, settings);
                 var client = WeirClient.connect(node.address());
                 var transactions = client.transactions("writer")) {
-            var configs = Map.of("cleanup.policy", "compact", "segment.bytes", "1048576");
-            client.admin().createTopic(new NewTopic("table", 1, 1, configs));
+            createTable(client);
 
             transactions.run(
                     transaction -> {
-                        for (int i = 0; i < 4; i++) {
-                            // Batches that are appended together would share a segment.
-                            var stored = new CountDownLatch(1);
-                            transaction.send(
-                                    ProducerRecord.of("table", new byte[1], value),
-                                    (_, _) -> stored.countDown());
-                            stored.await();
-                        }
+                        fillThreeSegments(transaction);
                         assertThat(backlogBytes(node)).isBetween(1_800_000.0, 1_801_000.0);
                     });
 
             await("compaction").until(() -> backlogBytes(node) == 0);
         }
+    }
+
+    @Test
+    @Tag("long")
+    void stalledCompactionIsAHealthFindingUntilItResumes(@TempDir Path directory)
+            throws InterruptedException {
+        var skippedNs = new AtomicLong();
+        var clocks =
+                new Clocks(() -> System.nanoTime() + skippedNs.get(), System::currentTimeMillis);
+        try (var node = TestCluster.builder(directory).storageClocks(clocks).startSingleNode();
+                var client = WeirClient.connect(node.address());
+                var transactions = client.transactions("writer")) {
+            createTable(client);
+
+            transactions.run(
+                    transaction -> {
+                        fillThreeSegments(transaction);
+                        assertThat(health(client)).doesNotContain(FINDING);
+                        var health =
+                                await("the finding")
+                                        .until(
+                                                () -> {
+                                                    skippedNs.addAndGet(TimeUnit.HOURS.toNanos(1));
+                                                    return health(client);
+                                                },
+                                                text -> text.contains(FINDING));
+                        assertThat(health).contains("table-0");
+                        // Otherwise the deadlines of the commit's appends would have passed.
+                        skippedNs.set(0);
+                    });
+
+            await("the end of the finding").until(() -> !health(client).contains(FINDING));
+            await("compaction").until(() -> backlogBytes(node) == 0);
+        }
+    }
+
+    private static void createTable(WeirClient client) {
+        var configs = Map.of("cleanup.policy", "compact", "segment.bytes", "1048576");
+        client.admin().createTopic(new NewTopic("table", 1, 1, configs));
+    }
+
+    private static void fillThreeSegments(Transaction transaction) throws InterruptedException {
+        var value = new byte[600_000];
+        new Random(1).nextBytes(value);
+        for (int i = 0; i < 4; i++) {
+            // Batches that are appended together would share a segment.
+            var stored = new CountDownLatch(1);
+            transaction.send(
+                    ProducerRecord.of("table", new byte[1], value), (_, _) -> stored.countDown());
+            stored.await();
+        }
+    }
+
+    private static String health(WeirClient client) {
+        return client.admin().explainCluster().toString();
     }
 
     private static double backlogBytes(TestNode node) {
