@@ -22,6 +22,11 @@ public final class RecordBatchFilter {
     ///   original bytes if all records are retained or the filtered batch would be larger
     /// @throws RecordFormatException if the records cannot be read
     public static ByteBuffer filter(RecordBatch batch, IntPredicate predicate) {
+        return filter(batch, predicate, batch.sizeBytes());
+    }
+
+    /// Like [#filter(RecordBatch, IntPredicate)], but accepts a result of up to `maxBytes`.
+    public static ByteBuffer filter(RecordBatch batch, IntPredicate predicate, int maxBytes) {
         var retained = new RetainedRecords(batch.sizeBytes());
         try (var cursor = RecordCursor.scanning(batch, Integer.MAX_VALUE)) {
             for (int i = 0; i < batch.recordCount(); i++) {
@@ -35,7 +40,7 @@ public final class RecordBatchFilter {
             return batch.bytes();
         }
         var rebuilt = rebuild(batch, retained);
-        return rebuilt.limit() > batch.sizeBytes() ? batch.bytes() : rebuilt;
+        return rebuilt.limit() > maxBytes ? batch.bytes() : rebuilt;
     }
 
     /// Returns a batch with the offset range of `batch`, but without records and without a

@@ -128,8 +128,8 @@ final class TransactionMutations {
                                     "an aborted record replaces the committed one",
                                     "X9",
                                     "compaction/CompactionTask",
-                                    "cleanedEndOffset() || isAborted(batch)",
-                                    "cleanedEndOffset() || false")
+                                    "if (isAborted(batch))",
+                                    "if (false)")
                             .withLikelySeed(4),
                     // For KAFKA-8351. A pass uses one index for all segments.
                     inLog(

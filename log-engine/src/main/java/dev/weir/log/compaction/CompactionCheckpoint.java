@@ -51,6 +51,7 @@ public final class CompactionCheckpoint {
     /// The last copied gap, which [#state] may not have yet. Only the log's writer assigns it.
     private volatile CopiedGap copiedGap;
 
+    private volatile long tombstoneStartOffset;
     private long generation;
     private volatile @Nullable Swap planned;
     private volatile boolean isStarted;
@@ -135,6 +136,11 @@ public final class CompactionCheckpoint {
     /// Returns the persisted [CompactionState#cleanedEndOffset]. Never blocks.
     public long cleanedEndOffset() {
         return state.cleanedEndOffset();
+    }
+
+    /// Returns an offset below which the log has no tombstone. It is not persisted.
+    long tombstoneStartOffset() {
+        return tombstoneStartOffset;
     }
 
     /// Returns whether there is a valid file. If not, it was either never written or is lost.
@@ -312,13 +318,14 @@ public final class CompactionCheckpoint {
     /// Persists a completed pass, unless the log has been truncated since `expectedGeneration`.
     ///
     /// @return whether it was persisted
-    boolean recordPass(long expectedGeneration, Pass pass) {
+    boolean recordPass(long expectedGeneration, Pass pass, long newTombstoneStartOffset) {
         lock.lock();
         try {
             if (expectedGeneration != generation) {
                 return false;
             }
             write(state.with(pass));
+            tombstoneStartOffset = newTombstoneStartOffset;
             return true;
         } finally {
             lock.unlock();
@@ -334,6 +341,7 @@ public final class CompactionCheckpoint {
         lock.lock();
         try {
             generation++;
+            tombstoneStartOffset = 0;
             resolveSwap();
             var truncated = state.truncatedTo(endOffset);
             if (!truncated.equals(state)) {

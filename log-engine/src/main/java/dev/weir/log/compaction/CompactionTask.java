@@ -73,22 +73,21 @@ public final class CompactionTask implements Runnable {
     /// @param replaced the segments that it replaces, in offset order
     public record PendingSwap(List<LogSegment> replaced, CleanedSegment cleaned, Swap swap) {}
 
+    /// Clients and restores with default settings accept a batch of this size.
+    private static final int MAX_GROWN_BATCH_BYTES = 1 << 20;
+
+    /// A larger group could outgrow the 2 GiB that a segment can address.
+    private static final long MAX_GROWING_GROUP_BYTES = 1_280 << 20;
+
     private final PartitionFiles files;
     private final CompactionCheckpoint checkpoint;
     private final Parameters parameters;
     private final long generation;
     private final CompactionState initialState;
-    private final long initialPurgeOffset;
+    private final TombstonePurge tombstones;
     private final RedundantMarkers markers = new RedundantMarkers();
     private @Nullable OffsetMap offsetMap;
     private @Nullable Iterator<List<LogSegment>> groups;
-
-    /// Tombstones below this offset can be removed: their retention has expired, and no record that
-    /// they delete remains.
-    private long tombstoneHorizon;
-
-    /// The purge offset after the tombstones that this pass has removed for their age, or 0.
-    private long purgeOffset;
 
     /// The leader epoch of the previous batch.
     private int leaderEpoch = -1;
@@ -101,6 +100,9 @@ public final class CompactionTask implements Runnable {
 
     /// The leader epoch of the first uncertain abort in the group that was written last, or -1.
     private int uncertainEpoch = -1;
+
+    /// Whether the batches of the group that is being written may grow.
+    private boolean mayGrow;
 
     private long scannedEndOffset;
     private long removedRecords;
@@ -118,9 +120,12 @@ public final class CompactionTask implements Runnable {
         this.parameters = parameters;
         this.generation = checkpoint.generation();
         this.initialState = checkpoint.state();
-        this.initialPurgeOffset = checkpoint.purgeOffset();
-        this.tombstoneHorizon =
-                initialState.tombstoneHorizon(parameters.nowMs(), parameters.deleteRetentionMs());
+        this.tombstones =
+                new TombstonePurge(
+                        checkpoint.purgeOffset(),
+                        checkpoint.tombstoneStartOffset(),
+                        initialState.tombstoneHorizon(
+                                parameters.nowMs(), parameters.deleteRetentionMs()));
     }
 
     /// Returns whether the pass advanced the compacted range. If it did not, an immediate retry
@@ -210,7 +215,7 @@ public final class CompactionTask implements Runnable {
         var remaining = groups;
         if (remaining == null) {
             var hash = new SipHash(files.nonce(), files.nonce());
-            var map = new OffsetMap(parameters.offsetMapBytes(), dirtyOffsetCount(), hash);
+            var map = new OffsetMap(parameters.offsetMapBytes(), neededKeys(), hash);
             offsetMap = map;
             buildOffsetMap(map);
             remaining = groupSegments().iterator();
@@ -237,7 +242,7 @@ public final class CompactionTask implements Runnable {
                                     sink -> readUncertainAborts(group, sink),
                                     parameters.nowMs());
                 }
-                isPlanned = checkpoint.planSwap(generation, swap, purgeOffset);
+                isPlanned = checkpoint.planSwap(generation, swap, tombstones.purgeOffset());
             } finally {
                 if (!isPlanned) {
                     cleaned.discard(files);
@@ -250,7 +255,7 @@ public final class CompactionTask implements Runnable {
         }
         if (!isCancelled && scannedEndOffset > initialState.cleanedEndOffset()) {
             var pass = new Pass(scannedEndOffset, parameters.nowMs());
-            madeProgress = checkpoint.recordPass(generation, pass);
+            madeProgress = checkpoint.recordPass(generation, pass, tombstones.endOffset());
             if (!madeProgress) {
                 cancel();
             }
@@ -260,11 +265,23 @@ public final class CompactionTask implements Runnable {
 
     // Building the offset map
 
-    private long dirtyOffsetCount() {
-        return parameters.segments().stream()
-                .filter(segment -> segment.endOffset() > initialState.cleanedEndOffset())
-                .mapToLong(segment -> segment.endOffset() - segment.baseOffset())
-                .sum();
+    /// Estimates the highest capacity that the map can need. Tombstones may use only half of it.
+    private long neededKeys() {
+        long keys = 0;
+        for (var segment : parameters.segments()) {
+            long records =
+                    Math.min(segment.endOffset() - segment.baseOffset(), segment.sizeBytes());
+            if (mayHaveExpiredTombstones(segment)) {
+                keys += 2 * records;
+            } else if (segment.endOffset() > initialState.cleanedEndOffset()) {
+                keys += records;
+            }
+        }
+        return keys;
+    }
+
+    private boolean mayHaveExpiredTombstones(LogSegment segment) {
+        return tombstones.overlaps(segment.baseOffset(), segment.endOffset());
     }
 
     private void buildOffsetMap(OffsetMap map) {
@@ -272,6 +289,7 @@ public final class CompactionTask implements Runnable {
             // The markers that earlier passes had to keep may have become redundant since.
             var needsScan =
                     segment.endOffset() > initialState.cleanedEndOffset()
+                            || mayHaveExpiredTombstones(segment)
                             || parameters.aborted().isPresent();
             if (needsScan && !buildOffsetMap(map, segment)) {
                 return;
@@ -306,11 +324,14 @@ public final class CompactionTask implements Runnable {
             markers.observe(batch);
             return batch.nextOffset();
         }
-        if (batch.nextOffset() <= initialState.cleanedEndOffset() || isAborted(batch)) {
+        if (isAborted(batch)) {
             return batch.nextOffset();
         }
         try {
-            return map.putAll(batch, initialState.cleanedEndOffset());
+            tombstones.addTo(map, batch);
+            return batch.nextOffset() <= initialState.cleanedEndOffset()
+                    ? batch.nextOffset()
+                    : map.putAll(batch, initialState.cleanedEndOffset());
         } catch (RecordFormatException _) {
             // An unreadable batch is kept unchanged, and its unread records supersede nothing.
             return batch.nextOffset();
@@ -414,6 +435,9 @@ public final class CompactionTask implements Runnable {
         try {
             var changedBefore = changedBatches;
             uncertainEpoch = -1;
+            mayGrow =
+                    group.stream().mapToLong(LogSegment::sizeBytes).sum()
+                            <= MAX_GROWING_GROUP_BYTES;
             for (var segment : group) {
                 write(segment, cleaned, segment == group.getLast());
             }
@@ -475,14 +499,16 @@ public final class CompactionTask implements Runnable {
             }
             var retained =
                     RecordBatch.at(
-                            RecordBatchFilter.filter(batch, index -> !obsolete.get(index)), 0);
+                            RecordBatchFilter.filter(
+                                    batch, index -> !obsolete.get(index), maxFilteredBytes(batch)),
+                            0);
             if (retained.recordCount() == batch.recordCount()) {
-                tombstoneHorizon = Math.min(tombstoneHorizon, batch.baseOffset());
+                tombstones.stopAt(batch);
             }
             return retained;
         } catch (RecordFormatException _) {
             // The batch's keys are unknown, so later tombstones must be kept.
-            tombstoneHorizon = Math.min(tombstoneHorizon, batch.baseOffset());
+            tombstones.stopAt(batch);
             return batch;
         }
     }
@@ -495,7 +521,7 @@ public final class CompactionTask implements Runnable {
                     .lookUpAll(
                             batch,
                             (index, offset, isTombstone, isSuperseded) -> {
-                                if (isSuperseded || (isTombstone && tryPurge(offset))) {
+                                if (isSuperseded || (isTombstone && tombstones.tryPurge(offset))) {
                                     obsolete.set(index);
                                 }
                             });
@@ -503,15 +529,12 @@ public final class CompactionTask implements Runnable {
         return obsolete;
     }
 
-    /// Returns whether a tombstone has expired, and if so raises [#purgeOffset] above it.
-    private boolean tryPurge(long offset) {
-        // A purge offset that compaction did not set can have tombstones below it. Their removal
-        // must raise it too, because a copy with the same purge offset would continue without them.
-        long lastPurged = Math.max(offset, initialPurgeOffset);
-        if (lastPurged >= tombstoneHorizon) {
-            return false;
-        }
-        purgeOffset = Math.max(purgeOffset, lastPurged + 1);
-        return true;
+    /// Returns the size that a batch may have after records are removed. It can grow, because its
+    /// producer may have compressed it better than Weir does.
+    private int maxFilteredBytes(RecordBatch batch) {
+        int bytes = batch.sizeBytes();
+        return mayGrow
+                ? Math.max(bytes, Math.min(bytes + bytes / 2, MAX_GROWN_BATCH_BYTES))
+                : bytes;
     }
 }

@@ -8,6 +8,7 @@ import dev.weir.record.RecordKeyReader;
 
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.function.Predicate;
 
 /// A fixed-size hash table from record keys to their latest offsets, used by log compaction like
 /// Kafka's `SkimpyOffsetMap`. It is in native memory, which [#close] frees.
@@ -65,7 +66,7 @@ final class OffsetMap implements AutoCloseable {
     private long prefetched;
 
     /// @param maxBytes the approximate memory limit
-    /// @param neededKeys an upper bound for the number of keys; no memory is taken for more
+    /// @param neededKeys the highest number of keys expected; no memory is taken for more
     OffsetMap(long maxBytes, long neededKeys, SipHash hash) {
         long maxSlots = maxBytes / SLOT_BYTES;
         long neededSlots = Math.ceilDiv(Math.min(neededKeys, maxSlots) * 100, MAX_LOAD_PERCENT);
@@ -84,9 +85,18 @@ final class OffsetMap implements AutoCloseable {
     /// @throws dev.weir.record.RecordFormatException if a record cannot be read; earlier ones may
     ///   have been added
     long putAll(RecordBatch batch, long fromOffset) {
+        return put(batch, key -> key.offset() >= fromOffset, maxKeys);
+    }
+
+    /// Like [#putAll], for the tombstones below `endOffset`. Leaves half of the map for other keys.
+    long putTombstones(RecordBatch batch, long endOffset) {
+        return put(batch, key -> key.isTombstone() && key.offset() < endOffset, maxKeys / 2);
+    }
+
+    private long put(RecordBatch batch, Predicate<RecordKeyReader> isIncluded, long keyLimit) {
         try (var keys = new RecordKeyReader(batch)) {
-            while (readChunk(keys, fromOffset)) {
-                int added = putChunk();
+            while (readChunk(keys, isIncluded)) {
+                int added = putChunk(keyLimit);
                 if (added < chunkSize) {
                     return offsets[added];
                 }
@@ -100,17 +110,17 @@ final class OffsetMap implements AutoCloseable {
     /// @throws dev.weir.record.RecordFormatException if a record cannot be read
     void lookUpAll(RecordBatch batch, LookupListener listener) {
         try (var keys = new RecordKeyReader(batch)) {
-            while (readChunk(keys, 0)) {
+            while (readChunk(keys, _ -> true)) {
                 lookUpChunk(listener);
             }
         }
     }
 
     /// Returns `false` if no key is left.
-    private boolean readChunk(RecordKeyReader keys, long fromOffset) {
+    private boolean readChunk(RecordKeyReader keys, Predicate<RecordKeyReader> isIncluded) {
         int count = 0;
         while (count < CHUNK_KEYS && keys.advance()) {
-            if (keys.offset() >= fromOffset) {
+            if (isIncluded.test(keys)) {
                 hash.hash(keys.buffer(), keys.keyPosition(), keys.keyBytes());
                 firstHashes[count] = hash.first();
                 secondHashes[count] = hash.second();
@@ -136,7 +146,7 @@ final class OffsetMap implements AutoCloseable {
     }
 
     /// Returns the number of leading keys of the chunk that were added.
-    private int putChunk() {
+    private int putChunk(long keyLimit) {
         if (keyCount == 0) {
             originOffset = offsets[0] - 1;
         }
@@ -146,7 +156,7 @@ final class OffsetMap implements AutoCloseable {
             boolean isNew = get(position) == 0;
             if (relativeOffset < 1
                     || relativeOffset > OFFSET_MASK
-                    || (isNew && keyCount == maxKeys)) {
+                    || (isNew && keyCount >= keyLimit)) {
                 return key;
             }
             keyCount += isNew ? 1 : 0;

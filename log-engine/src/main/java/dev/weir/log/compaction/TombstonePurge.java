@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.compaction;
+
+import dev.weir.record.RecordBatch;
+
+/// Decides which tombstones one compaction pass removes for their age.
+///
+/// A tombstone may go only after all records that it deletes. An earlier pass may have had to keep
+/// such a record, because its batch would have grown too much when compressed again. The pass
+/// therefore adds the expired tombstones to its [OffsetMap] again, and keeps all tombstones that
+/// follow a batch from which it cannot remove a record.
+///
+/// Not thread-safe.
+final class TombstonePurge {
+
+    private final long initialPurgeOffset;
+    private final long startOffset;
+
+    /// Tombstones below this offset have expired, and follow no record that had to be kept.
+    private long horizon;
+
+    /// The offset of the first expired tombstone that did not fit into the map.
+    private long mappedEndOffset = Long.MAX_VALUE;
+
+    private long purgeOffset;
+
+    /// @param initialPurgeOffset the log's purge offset before the pass
+    /// @param startOffset an offset below which the log has no tombstone
+    /// @param horizon the offset below which tombstones have expired
+    TombstonePurge(long initialPurgeOffset, long startOffset, long horizon) {
+        this.initialPurgeOffset = initialPurgeOffset;
+        this.startOffset = startOffset;
+        this.horizon = horizon;
+    }
+
+    /// Returns whether the pass may remove a tombstone in `[fromOffset, toOffset)`.
+    boolean overlaps(long fromOffset, long toOffset) {
+        return Math.max(fromOffset, startOffset) < Math.min(toOffset, endOffset());
+    }
+
+    /// Returns the offset below which the log has no tombstone once the pass is complete.
+    long endOffset() {
+        return initialPurgeOffset < horizon
+                ? Math.max(startOffset, Math.min(horizon, mappedEndOffset))
+                : startOffset;
+    }
+
+    /// Adds the expired tombstones of a batch to the map. Those that do not fit stay in the log.
+    ///
+    /// @throws dev.weir.record.RecordFormatException if a record cannot be read
+    void addTo(OffsetMap map, RecordBatch batch) {
+        if (overlaps(batch.baseOffset(), batch.nextOffset())) {
+            long endOffset = map.putTombstones(batch, horizon);
+            if (endOffset < batch.nextOffset()) {
+                mappedEndOffset = endOffset;
+            }
+        }
+    }
+
+    /// Keeps all tombstones from a batch on, because it may still have a record that they delete.
+    void stopAt(RecordBatch batch) {
+        horizon = Math.min(horizon, batch.baseOffset());
+    }
+
+    /// Returns whether a tombstone may be removed, and if so raises [#purgeOffset] above it.
+    boolean tryPurge(long offset) {
+        if (!overlaps(offset, offset + 1)) {
+            return false;
+        }
+        // A purge offset that compaction did not set can have tombstones below it. Their removal
+        // must raise it too, because a copy with the same purge offset would continue without them.
+        purgeOffset = Math.max(purgeOffset, Math.max(offset, initialPurgeOffset) + 1);
+        return true;
+    }
+
+    /// Returns the purge offset after the tombstones that the pass has removed, or 0.
+    long purgeOffset() {
+        return purgeOffset;
+    }
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log;
+
+import static dev.weir.record.RecordBatchFormat.HEADER_BYTES;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.weir.log.compaction.CompactionConfig;
+import dev.weir.log.sim.SimulatedDisk;
+import dev.weir.record.Compression;
+import dev.weir.record.RecordBatch;
+import dev.weir.record.RecordBatchBuilder;
+import dev.weir.record.RecordBatchFormat;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.xerial.snappy.Snappy;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+
+/// Tests that a tombstone is removed, but only after the records that it deletes.
+class TombstoneCompactionTest {
+
+    /// The offset map holds 300 keys.
+    private final CompactedLogFixture keyed =
+            new CompactedLogFixture(
+                    LogFixture.formatted(new SimulatedDisk(), Path.of("/data"))
+                            .open(LogFixture.BUDGETS.withMaxOffsetMapBytes(6_400), Runnable::run));
+
+    @BeforeEach
+    void expireTombstonesAtOnce() {
+        keyed.log.configure(
+                new LogConfig(
+                        10_000,
+                        1L << 40,
+                        300,
+                        true,
+                        RetentionPolicy.FOREVER,
+                        new CompactionConfig(true, 0, 0, 1)));
+    }
+
+    @Test
+    void recordIsRemovedAlthoughItsBatchGrows() throws IOException {
+        appendWellCompressedBatch(2_000);
+        long sizeBytes = keyed.log.sizeBytes();
+        keyed.put("k1", null);
+
+        runPasses(2);
+
+        assertThat(keyed.log.segments().getFirst().sizeBytes()).isGreaterThan((int) sizeBytes);
+        assertThat(keys()).contains("k0", "k2").doesNotContain("k1");
+    }
+
+    @Test
+    void tombstoneStaysAsLongAsItsRecordCannotBeRemoved() throws IOException {
+        appendWellCompressedBatch(0);
+        keyed.put("k1", null);
+
+        runPasses(4);
+
+        assertThat(keys()).filteredOn("k1"::equals).hasSize(2);
+        deleteKeys("k", 64);
+        runPasses(3);
+        assertThat(keys()).containsOnly("filler");
+    }
+
+    @Test
+    void expiredTombstonesThatDoNotFitIntoTheMapAreLeftForTheNextPass() {
+        deleteKeys("k", 200);
+
+        runPasses(2);
+        assertThat(keys()).hasSize(51);
+
+        runPasses(1);
+        assertThat(keys()).containsOnly("filler");
+    }
+
+    @Test
+    void tombstoneAtATruncatedOffsetIsRemoved() {
+        runPasses(5);
+        keyed.log.truncateTo(0);
+        deleteKeys("k", 1);
+
+        runPasses(2);
+
+        assertThat(keys()).containsOnly("filler");
+    }
+
+    private void deleteKeys(String prefix, int count) {
+        for (int i = 0; i < count; i++) {
+            keyed.put(prefix + i, null);
+        }
+    }
+
+    private void runPasses(int count) {
+        for (int pass = 0; pass < count; pass++) {
+            keyed.put("filler", "value");
+            keyed.log.sealForCompaction(5_000);
+            keyed.flush();
+            assertThat(keyed.compact(5_000)).isNotNegative();
+        }
+    }
+
+    private List<String> keys() {
+        return CompactedLogFixture.records(keyed.log).stream().map(Map.Entry::getKey).toList();
+    }
+
+    /// Appends the keys `k0` to `k63` in one Snappy block, as librdkafka does. Weir writes smaller
+    /// blocks, each of which repeats what the values have in common.
+    private void appendWellCompressedBatch(int uniqueBytes) throws IOException {
+        var random = new Random(1);
+        var value = new byte[7_000];
+        var unique = new byte[uniqueBytes];
+        random.nextBytes(value);
+        var builder = new RecordBatchBuilder(Compression.NONE, 1 << 20);
+        for (int i = 0; i < 64; i++) {
+            random.nextBytes(unique);
+            System.arraycopy(unique, 0, value, 0, uniqueBytes);
+            builder.tryAppend(1_000, ("k" + i).getBytes(UTF_8), value, List.of());
+        }
+        var plain = builder.build();
+        var records = new byte[plain.limit() - HEADER_BYTES];
+        plain.get(HEADER_BYTES, records);
+        var block = Snappy.compress(records);
+        var batch = ByteBuffer.allocate(HEADER_BYTES + block.length);
+        batch.put(plain.limit(HEADER_BYTES)).put(block).flip();
+        batch.putInt(
+                RecordBatchFormat.BATCH_LENGTH_POSITION,
+                batch.limit() - RecordBatchFormat.LENGTH_PREFIX_BYTES);
+        batch.putShort(RecordBatchFormat.ATTRIBUTES_POSITION, (short) Compression.SNAPPY.id());
+        batch.putInt(RecordBatchFormat.CRC_POSITION, RecordBatch.at(batch, 0).computeCrc());
+        keyed.log.append(batch, 0, 0);
+    }
+}
