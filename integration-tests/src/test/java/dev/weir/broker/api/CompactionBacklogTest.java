@@ -17,6 +17,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Random;
@@ -50,8 +53,8 @@ class CompactionBacklogTest {
 
     @Test
     @Tag("long")
-    void stalledCompactionIsAHealthFindingUntilItResumes(@TempDir Path directory)
-            throws InterruptedException {
+    void stalledCompactionIsAHealthFindingUntilTheCorruptionIsGone(@TempDir Path directory)
+            throws Exception {
         var skippedNs = new AtomicLong();
         var clocks =
                 new Clocks(() -> System.nanoTime() + skippedNs.get(), System::currentTimeMillis);
@@ -60,22 +63,26 @@ class CompactionBacklogTest {
                 var transactions = client.transactions("writer")) {
             createTable(client);
 
+            var partition = partitionDirectory(node, client.admin().describeTopic("table").id());
+            // The transaction holds compaction back until the segment is corrupt.
             transactions.run(
                     transaction -> {
                         fillThreeSegments(transaction);
-                        assertThat(health(client)).doesNotContain(FINDING);
-                        var health =
-                                await("the finding")
-                                        .until(
-                                                () -> {
-                                                    skippedNs.addAndGet(TimeUnit.HOURS.toNanos(1));
-                                                    return health(client);
-                                                },
-                                                text -> text.contains(FINDING));
-                        assertThat(health).contains("table-0");
-                        // Otherwise the deadlines of the commit's appends would have passed.
-                        skippedNs.set(0);
+                        flipBitInFirstSegment(partition);
                     });
+            assertThat(health(client)).doesNotContain(FINDING);
+
+            var health =
+                    await("the finding")
+                            .until(
+                                    () -> {
+                                        skippedNs.addAndGet(TimeUnit.HOURS.toNanos(1));
+                                        return health(client);
+                                    },
+                                    text -> text.contains(FINDING));
+            assertThat(health).contains("does not keep up in table-0");
+
+            flipBitInFirstSegment(partition);
 
             await("the end of the finding").until(() -> !health(client).contains(FINDING));
             await("compaction").until(() -> backlogBytes(node) == 0);
@@ -96,6 +103,24 @@ class CompactionBacklogTest {
             transaction.send(
                     ProducerRecord.of("table", new byte[1], value), (_, _) -> stored.countDown());
             stored.await();
+        }
+    }
+
+    private static Path partitionDirectory(TestNode node, String topicId) throws IOException {
+        try (var paths = Files.list(node.config().dataDir())) {
+            return paths.filter(path -> path.toString().replace("-", "").contains(topicId))
+                    .findAny()
+                    .orElseThrow();
+        }
+    }
+
+    private static void flipBitInFirstSegment(Path partition) throws IOException {
+        try (var file =
+                new RandomAccessFile(partition.resolve("%020d.log".formatted(0)).toFile(), "rw")) {
+            file.seek(1_000);
+            int original = file.read();
+            file.seek(1_000);
+            file.write(original ^ 1);
         }
     }
 
