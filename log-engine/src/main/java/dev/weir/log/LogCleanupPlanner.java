@@ -309,6 +309,14 @@ final class LogCleanupPlanner {
                 : CompactionBacklog.NONE;
     }
 
+    /// See [PartitionLog#isCompactionCatchingUp]. A deadline does not count, because a short
+    /// `max.compaction.lag.ms` would then cause one pass after another at any write rate.
+    boolean isCatchingUp(long nowMs) {
+        long bytes = backlog(nowMs).bytes();
+        long totalBytes = log.segments().all().stream().mapToLong(LogSegment::sizeBytes).sum();
+        return hasRemainder || (bytes > log.config().segmentBytes() && 2 * bytes >= totalBytes);
+    }
+
     private CompactionBacklog backlogOf(List<LogSegment> segments, long nowMs) {
         var firstDirtyOffset = compactionFile.cleanedEndOffset();
         var totalBytes = 0L;

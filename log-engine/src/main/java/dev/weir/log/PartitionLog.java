@@ -546,6 +546,14 @@ public final class PartitionLog implements AutoCloseable {
         return cleaner.backlog(nowMs);
     }
 
+    /// Returns whether the pass that has just ended should be followed by another at full speed: it
+    /// had no space for all keys, or half of the log, and more than a segment, is dirty again.
+    ///
+    /// @param nowMs the wall-clock time
+    public boolean isCompactionCatchingUp(long nowMs) {
+        return cleaner.isCatchingUp(nowMs);
+    }
+
     /// Begins a compaction if one is due: the topic is compacted, and half of the compactable bytes
     /// are dirty, `max.compaction.lag.ms` has passed, or the last pass had no space for all keys.
     /// Performs no I/O.

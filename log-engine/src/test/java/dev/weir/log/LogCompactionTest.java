@@ -317,6 +317,7 @@ class LogCompactionTest {
         useLags(0, 5_000);
 
         assertThat(keyed.compact(4_999)).isEqualTo(-1);
+        assertThat(keyed.log.isCompactionCatchingUp(5_000)).isFalse();
         assertThat(keyed.compact(5_000)).isPositive();
     }
 

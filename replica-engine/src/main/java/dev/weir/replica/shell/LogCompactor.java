@@ -45,8 +45,7 @@ final class LogCompactor {
     private @Nullable CompactionTask task;
     private boolean isCancelled;
 
-    /// Whether another pass was due when the last one ended. It then starts at once and is not
-    /// throttled.
+    /// Whether the next pass is not throttled; see [PartitionLog#isCompactionCatchingUp].
     private boolean isCatchingUp;
 
     /// @param onCorruption starts the repair of corruption that a pass has found
@@ -175,7 +174,7 @@ final class LogCompactor {
         done.failure()
                 .filter(LogException.CorruptLogException.class::isInstance)
                 .ifPresent(onCorruption);
-        isCatchingUp = done.madeProgress() && !log.compactionBacklog(done.startedMs()).isEmpty();
+        isCatchingUp = done.madeProgress() && log.isCompactionCatchingUp(done.startedMs());
         if (isCatchingUp) {
             mailbox.accept(new PartitionMailboxMessage.Clean());
         }
