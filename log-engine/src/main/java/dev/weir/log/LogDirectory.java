@@ -26,6 +26,7 @@ import dev.weir.log.quarantine.ReplacedLog;
 import dev.weir.log.salvage.LogRebuilder;
 import dev.weir.log.salvage.SalvagePlan;
 import dev.weir.log.salvage.SalvageableLog;
+import dev.weir.log.segment.AppendCache;
 import dev.weir.log.segment.IndexMemoryLimit;
 import dev.weir.log.segment.MmapBudget;
 import dev.weir.log.segment.PartitionFiles;
@@ -143,6 +144,7 @@ public final class LogDirectory implements AutoCloseable {
                         new IndexMemoryLimit(config.maxSegmentHeapBytes(), background),
                         background,
                         new ReadBufferPool(),
+                        new AppendCache(),
                         config.journal().maxEntryBytes(),
                         partition -> corruptionListener.accept(partition));
         // A journaled segment keeps its descriptor, because the pool would flush it to close it.
@@ -848,7 +850,7 @@ public final class LogDirectory implements AutoCloseable {
     /// @return the tickets that the caller must still run, because the journal is full or
     ///   [PartitionLog#canJournalFlush] was false
     public List<FlushTicket> journalFlush(List<FlushTicket> tickets) {
-        return LogFlush.runInJournal(tickets.stream().map(LogFlush.class::cast).toList(), journal);
+        return LogFlush.runInJournal(tickets, journal);
     }
 
     /// Returns the journal. The owner of the directory must call [Journal#checkpoint] regularly.

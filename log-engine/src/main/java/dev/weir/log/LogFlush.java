@@ -93,15 +93,24 @@ final class LogFlush implements FlushTicket {
     }
 
     /// Runs the flushes that the journal accepts, and returns the others, which have not run.
-    static List<FlushTicket> runInJournal(List<LogFlush> flushes, Journal journal) {
-        var eligible = flushes.stream().filter(flush -> flush.scope.canJournal()).toList();
-        journal.write(
-                eligible.stream().map(flush -> flush.scope.parts().getFirst()).toList(),
-                index -> eligible.get(index).onJournaled());
-        return flushes.stream()
-                .filter(flush -> !flush.hasRun)
-                .map(FlushTicket.class::cast)
-                .toList();
+    static List<FlushTicket> runInJournal(List<FlushTicket> tickets, Journal journal) {
+        var eligible = new ArrayList<LogFlush>(tickets.size());
+        var entries = new ArrayList<SegmentFlush>(tickets.size());
+        for (var ticket : tickets) {
+            var flush = (LogFlush) ticket;
+            if (flush.scope.canJournal()) {
+                eligible.add(flush);
+                entries.add(flush.scope.parts().getFirst());
+            }
+        }
+        journal.write(entries, index -> eligible.get(index).onJournaled());
+        var refused = new ArrayList<FlushTicket>();
+        for (var ticket : tickets) {
+            if (!((LogFlush) ticket).hasRun) {
+                refused.add(ticket);
+            }
+        }
+        return refused;
     }
 
     private void onJournaled() {

@@ -565,7 +565,10 @@ final class SegmentedLog {
         if (dirty.isEmpty() && durableEndOffset == endOffset) {
             return Optional.empty();
         }
-        var parts = dirty.stream().map(LogSegment::beginFlush).toList();
+        var parts =
+                dirty.size() == 1
+                        ? List.of(dirty.getFirst().beginFlush())
+                        : dirty.stream().map(LogSegment::beginFlush).toList();
         var scope =
                 new LogFlush.Scope(
                         generation,

@@ -251,10 +251,42 @@ class JournalTest {
     }
 
     @Test
-    void batchThatIsCorruptInThePageCacheIsNotJournaled() {
+    void smallAppendIsJournaledAndFetchedWithoutReadingItsFile() {
         startWithFrames(1);
         var log = logs.getFirst();
-        log.append(LogFixture.batch("value", 1), 0, 0);
+        var batch = LogFixture.batch("value", 1);
+        log.append(batch, 0, 0);
+        disk.corruptCache(segment(), (int) log.sizeBytes() - 1, 1);
+
+        assertThat(flush(logs)).isZero();
+
+        assertThat(LogFixture.batches(log, 2, 1 << 20)).containsExactly(batch);
+        assertThat(LogFixture.batches(open(reopen(afterPowerLoss()), 0), 2, 1 << 20))
+                .containsExactly(batch);
+    }
+
+    @Test
+    void cachedAppendsAreNotServedAfterATruncation() {
+        startWithFrames(3);
+        var log = logs.getFirst();
+        var kept = LogFixture.batch("kept", 1);
+        var replacement = LogFixture.batch("replacement", 1);
+        log.append(kept, 0, 0);
+        log.append(LogFixture.batch("removed", 1), 0, 0);
+
+        log.truncateTo(5);
+        log.append(replacement, 1, 0);
+
+        assertThat(LogFixture.batches(log, 4, 1 << 20)).containsExactly(kept, replacement);
+    }
+
+    @Test
+    void batchThatIsCorruptInThePageCacheIsNotJournaled() {
+        start(CONFIG.withJournal(new JournalConfig(BLOCK_BYTES, 64 << 10, 2)), 1);
+        var log = logs.getFirst();
+        // Too large for the append cache.
+        log.append(LogFixture.batch("x".repeat(20_000), 1), 0, 0);
+        assertThat(log.canJournalFlush()).isTrue();
 
         disk.corruptCache(segment(), (int) log.sizeBytes() - 1, 1);
 

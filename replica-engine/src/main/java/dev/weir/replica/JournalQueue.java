@@ -116,7 +116,10 @@ public final class JournalQueue {
         }
         lastStartNs = timer.nowNs();
         var group = takeGroup();
-        var tickets = group.stream().map(QueuedFlush::ticket).toList();
+        List<FlushTicket> tickets = new ArrayList<>(group.size());
+        for (var flush : group) {
+            tickets.add(flush.ticket());
+        }
         var refused = tickets;
         try {
             refused = journal.apply(tickets);

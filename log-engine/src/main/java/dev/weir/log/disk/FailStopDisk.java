@@ -164,11 +164,15 @@ public final class FailStopDisk implements Disk {
         try {
             return call.get();
         } catch (LogException.DiskFailedException e) {
-            if (failure.compareAndSet(null, e)) {
-                onFailure.accept(e);
-            }
-            throw e;
+            throw stop(e);
         }
+    }
+
+    private LogException stop(LogException.DiskFailedException e) {
+        if (failure.compareAndSet(null, e)) {
+            onFailure.accept(e);
+        }
+        return e;
     }
 
     private <T> T mutate(Path path, String operation, Supplier<T> call) {
@@ -245,7 +249,15 @@ public final class FailStopDisk implements Disk {
 
         @Override
         public void write(long position, ByteBuffer... sources) {
-            mutate(path(), "write", () -> file.write(position, sources));
+            // The same as mutate(), whose two lambdas would be allocated for every append.
+            var path = path();
+            checkNotFailed(path, "write");
+            try {
+                file.write(position, sources);
+            } catch (LogException.DiskFailedException e) {
+                throw stop(e);
+            }
+            checkNotFailed(path, "write");
         }
 
         @Override

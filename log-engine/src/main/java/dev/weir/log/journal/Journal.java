@@ -158,6 +158,7 @@ public final class Journal {
         }
         var frame = emptyFrame(target.remainingBytes());
         var indexes = new ArrayList<Integer>();
+        var added = new ArrayList<SegmentFlush>();
         int freeSegments = maxSegments - contents.segmentCount();
         int next = from;
         for (; next < entries.size() && sizeOf(entries.get(next)) <= frame.remaining(); next++) {
@@ -165,10 +166,10 @@ public final class Journal {
             if ((contents.contains(entry.segment()) || freeSegments-- > 0)
                     && tryAdd(entry, frame)) {
                 indexes.add(next);
+                added.add(entry);
             }
         }
-        if (!indexes.isEmpty()
-                && tryAppend(target, frame, indexes.stream().map(entries::get).toList())) {
+        if (!indexes.isEmpty() && tryAppend(target, frame, added)) {
             accepted.addAll(indexes);
         }
         return next;

@@ -51,6 +51,7 @@ public final class LogSegment {
     private volatile long maxTimestampMs = -1;
     private volatile boolean deleteOnClose;
     private volatile Path currentPath;
+    private volatile AppendCache.@Nullable Entry lastAppend;
 
     // The number of times corruption was reported, and the value of that count at the last complete
     // repair.
@@ -383,11 +384,23 @@ public final class LogSegment {
                 at += view.sizeBytes();
             }
         }
+        boolean isSmall =
+                newSize - durableBytes
+                        <= Math.min(AppendCache.MAX_UNFLUSHED_BYTES, maxJournalEntryBytes());
+        lastAppend =
+                isSmall
+                        ? context.appends().add(lastAppend, position, batches, bytes, newEndOffset)
+                        : null;
         maxTimestampMs = index.maxTimestampMs();
         sizeBytes = newSize;
         endOffset = newEndOffset;
         // Zeros make only a flush of this file cheaper. A small flush goes to the journal.
         current.afterWrite(bytes, newSize, unflushedBytes() > maxJournalEntryBytes());
+    }
+
+    /// Returns the last append if it was cached and the segment is active. Thread-safe.
+    AppendCache.@Nullable Entry lastAppend() {
+        return sealed ? null : lastAppend;
     }
 
     /// Returns whether [#seal] would free preallocated space.

@@ -15,6 +15,7 @@ import java.util.function.Consumer;
 /// @param indexMemory the limit on the heap for indexes
 /// @param background runs asynchronous work, such as preallocation, unmapping and deletion
 /// @param buffers the buffers for reads through file channels
+/// @param appends the copies of the latest small appends
 /// @param maxJournalEntryBytes the size of the largest flush that uses the journal; 0 without one
 /// @param onCorruption called after a part of a log has been marked as corrupt; must not block
 public record SegmentContext(
@@ -24,5 +25,6 @@ public record SegmentContext(
         IndexMemoryLimit indexMemory,
         Executor background,
         ReadBufferPool buffers,
+        AppendCache appends,
         int maxJournalEntryBytes,
         Consumer<TopicIdPartition> onCorruption) {}

@@ -59,12 +59,16 @@ public record SegmentFlush(
         return end.position() - unflushedBytes;
     }
 
-    /// Copies the batches that were not durable, from the page cache.
+    /// Copies the batches that were not durable, from the [AppendCache] or else the page cache.
     ///
     /// @return `false` if they cannot be read or are not intact, which happens if the kernel has
     ///   failed to write their pages and has discarded them. The target's content is then
     ///   undefined.
     public boolean tryCopyBatches(ByteBuffer target) {
+        var cached = segment.lastAppend();
+        if (cached != null && cached.tryCopy(startPosition(), end.position(), target)) {
+            return true;
+        }
         var batches = target.slice(target.position(), unflushedBytes);
         try {
             segment.file().read(startPosition(), batches);

@@ -25,7 +25,8 @@ import java.util.Optional;
 /// process.
 ///
 /// A segment whose flushes go to the journal has no preallocated space, so each append would need a
-/// new mapping. Its newest batches are copied from the page cache instead.
+/// new mapping. Its newest batches come from the [AppendCache] until the file is flushed, and are
+/// otherwise copied from the page cache.
 ///
 /// Large reads are copied because most pages are read only once, and mapping a page costs more than
 /// copying it together with many others in one system call (ADR 0019).
@@ -66,6 +67,13 @@ public final class SegmentReader {
     /// @throws LogException.CorruptLogException if the first batch is corrupt
     public static Optional<LogSlice> read(
             SegmentContext context, LogSegment segment, Request request, boolean mayBlock) {
+        var lastAppend = segment.lastAppend();
+        if (lastAppend != null && request.offset() >= segment.flushedEndOffset()) {
+            var cached = lastAppend.tryRead(request);
+            if (cached != null) {
+                return Optional.of(cached);
+            }
+        }
         var settledBefore = segment.settledIndex();
         var result = readPart(context, segment, request, mayBlock);
         var first = result.orElse(null);

@@ -54,7 +54,9 @@ final class FollowerPushStreams {
 
     void onAppended(List<ByteBuffer> batches) {
         if (!streams.isEmpty()) {
-            streams.values().forEach(stream -> stream.onAppended(batches));
+            for (var stream : streams.values()) {
+                stream.onAppended(batches);
+            }
         }
     }
 
@@ -109,7 +111,9 @@ final class FollowerPushStreams {
     ///   in memory
     void pump(ReplicaStateSnapshot view, @Nullable JustAppendedBatches justAppended) {
         if (!streams.isEmpty()) {
-            streams.values().forEach(stream -> stream.pump(view, justAppended));
+            for (var stream : streams.values()) {
+                stream.pump(view, justAppended);
+            }
         }
     }
 
@@ -118,8 +122,12 @@ final class FollowerPushStreams {
     }
 
     boolean isAwaitingRetry() {
-        return !streams.isEmpty()
-                && streams.values().stream().anyMatch(FollowerPushStream::isAwaitingRetry);
+        for (var stream : streams.values()) {
+            if (stream.isAwaitingRetry()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     void tick() {
