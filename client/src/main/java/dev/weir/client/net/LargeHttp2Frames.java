@@ -7,7 +7,6 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalNettyChannelCredentials;
 import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.InternalProtocolNegotiator;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -74,12 +73,11 @@ public final class LargeHttp2Frames {
         return InternalNettyChannelCredentials.create(new ClientNegotiatorFactory(delegate));
     }
 
-    /// Returns a receive buffer allocator for large frames. It also reads data that arrived while
-    /// the previous read was being processed, so that all responses go out in one write and wake
-    /// the peer once. By default, Netty would move on to other connections after each read.
+    /// Returns a receive buffer allocator for large frames. It also reads data that arrived while a
+    /// large read was being processed, so that all responses go out in one write and wake the peer
+    /// once. By default, Netty would move on to other connections after each read.
     public static RecvByteBufAllocator receiveAllocator() {
-        return new AdaptiveRecvByteBufAllocator(64, INITIAL_READ_BYTES, MAX_READ_BYTES)
-                .respectMaybeMoreData(false)
+        return new BulkReceiveAllocator(64, INITIAL_READ_BYTES, MAX_READ_BYTES)
                 .maxMessagesPerRead(MAX_READS);
     }
 
