@@ -16,13 +16,14 @@ final class EverydayResults {
     static final BenchmarkMetric P50 = new BenchmarkMetric("p50Ms", "p50 ms", 1);
     static final BenchmarkMetric P99 = new BenchmarkMetric("p99Ms", "p99 ms", 1);
     static final BenchmarkMetric CORES = new BenchmarkMetric("nodesCores", "cores", 2);
+    static final BenchmarkMetric IDLE = new BenchmarkMetric("machineIdlePercent", "idle %", 0);
     static final BenchmarkMetric WRITES =
             new BenchmarkMetric("writesPerSecondPerNode", "writes/s", 0);
     static final BenchmarkMetric AMPLIFICATION =
             new BenchmarkMetric("writeAmplification", "disk/payload", 2);
 
     private static final List<BenchmarkMetric> METRICS =
-            List.of(RATE, P50, P99, CORES, WRITES, AMPLIFICATION);
+            List.of(RATE, P50, P99, CORES, IDLE, WRITES, AMPLIFICATION);
 
     private record Run(String load, String target, Map<BenchmarkMetric, Double> values) {}
 

@@ -34,6 +34,7 @@ import java.util.concurrent.Callable;
                     + " flushes before it acknowledges, and Kafka does not.",
             "Latency lasts from a record's scheduled send time until it is consumed. Writes are"
                     + " those of the whole device, divided by the number of nodes."
+                    + " Idle is the CPU time of the machine that neither nodes nor clients use."
         },
         footer = {
             "",
@@ -225,26 +226,32 @@ final class EverydayScenario implements Callable<Integer> {
             clients.warmUp(warmUp);
             var writesBefore = device.writes();
             double cpuBefore = CpuTime.seconds(system.nodePids());
+            var ticksBefore = MachineCpuTicks.read();
             long records = clients.measure(measured);
+            double idlePercent = MachineCpuTicks.read().idlePercentSince(ticksBefore);
             double cpuSeconds = CpuTime.seconds(system.nodePids()) - cpuBefore;
             var writes = device.writes();
             clients.awaitReceived();
             double elapsedSeconds = measured.toMillis() / 1e3;
             result =
                     Map.of(
-                            EverydayResults.RATE, records / elapsedSeconds,
-                            EverydayResults.P50, clients.latencyMs(50),
-                            EverydayResults.P99, clients.latencyMs(99),
-                            EverydayResults.CORES, cpuSeconds / elapsedSeconds,
+                            EverydayResults.RATE,
+                            records / elapsedSeconds,
+                            EverydayResults.P50,
+                            clients.latencyMs(50),
+                            EverydayResults.P99,
+                            clients.latencyMs(99),
+                            EverydayResults.CORES,
+                            cpuSeconds / elapsedSeconds,
+                            EverydayResults.IDLE,
+                            idlePercent,
                             EverydayResults.WRITES,
-                                    (writes.requests() - writesBefore.requests())
-                                            / elapsedSeconds
-                                            / NODES,
+                            (writes.requests() - writesBefore.requests()) / elapsedSeconds / NODES,
                             EverydayResults.AMPLIFICATION,
-                                    (writes.bytes() - writesBefore.bytes())
-                                            / (double) NODES
-                                            / records
-                                            / load.recordBytes());
+                            (writes.bytes() - writesBefore.bytes())
+                                    / (double) NODES
+                                    / records
+                                    / load.recordBytes());
         }
         session.deleteTopic(system, topic);
         return result;

@@ -6,6 +6,8 @@ import java.util.Locale;
 /// The loads of ordinary applications: records with random keys, default client settings, and
 /// consumer groups that read along.
 public enum EverydayLoad {
+    /// The keyed load at a rate that is meant to leave half of two cores idle with either system.
+    LIGHT(100, 1, 50, 1_000, 1),
     FEW(6, 1, 2_000, 1_000, 1),
     KEYED(100, 1, 2_000, 1_000, 1),
     BUSY(100, 1, 10_000, 1_000, 1),
