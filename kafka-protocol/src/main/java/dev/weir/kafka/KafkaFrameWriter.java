@@ -24,6 +24,9 @@ final class KafkaFrameWriter implements Writable {
     /// Buffers up to this size are copied, which is cheaper than sending them as a separate part.
     private static final int MAX_COPIED_BYTES = 8 << 10;
 
+    /// Records up to this total size get their space in advance, because most of them are copied.
+    private static final int MAX_RESERVED_BYTES = 2 * MAX_COPIED_BYTES;
+
     private final ByteBuf buffer;
     private final List<ByteBuf> parts = new ArrayList<>(1);
     private int partStart;
@@ -43,9 +46,12 @@ final class KafkaFrameWriter implements Writable {
         var size = new MessageSizeAccumulator();
         header.addSize(size, cache, headerVersion);
         body.addSize(size, cache, version);
-        // This size excludes small record buffers that are copied anyway; the buffer grows for
-        // them.
-        var frame = new KafkaFrameWriter(allocator.ioBuffer(4 + size.sizeExcludingZeroCopy()));
+        // Growing the buffer for each of many small batches would copy it again and again.
+        int recordBytes = size.totalSize() - size.sizeExcludingZeroCopy();
+        int reservedBytes = recordBytes <= MAX_RESERVED_BYTES ? recordBytes : 0;
+        var frame =
+                new KafkaFrameWriter(
+                        allocator.ioBuffer(4 + size.sizeExcludingZeroCopy() + reservedBytes));
         try {
             frame.buffer.writeInt(size.totalSize());
             header.write(frame, cache, headerVersion);

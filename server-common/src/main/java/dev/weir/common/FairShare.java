@@ -115,7 +115,7 @@ public final class FairShare {
     /// @param change negative to release
     /// @throws IllegalStateException if the owner releases more than it holds
     public void add(ResourceOwner owner, long change) {
-        if (usedBy(owner) + change < 0) {
+        if (change < 0 && usedBy(owner) + change < 0) {
             throw new IllegalStateException(
                     "%s released %d but holds only %d".formatted(owner, -change, usedBy(owner)));
         }

@@ -279,7 +279,12 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
             return;
         }
         isProcessing = true;
-        RequestScheduler.runTimed(this::owner, this::readRequests);
+        if (next == null && inbound.isEmpty()) {
+            // No request can start, as after most responses, so there is nothing to time.
+            readRequests();
+        } else {
+            RequestScheduler.runTimed(this::owner, this::readRequests);
+        }
         isProcessing = false;
         chargeInbound();
         scheduleArrivalCheck();
@@ -298,7 +303,16 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         return (next != null || !inbound.isEmpty())
                 && !isStopping
                 && handlerContext().channel().isWritable()
-                && inFlight.stream().allMatch(InFlightRequest::isPipelined);
+                && areAllPipelined();
+    }
+
+    private boolean areAllPipelined() {
+        for (var request : inFlight) {
+            if (!request.isPipelined()) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private void readRequests() {
@@ -435,8 +449,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
             return;
         }
         boolean isAlone = responses.size() == 0;
-        boolean canPipeline =
-                call.isPipelined() && inFlight.stream().allMatch(InFlightRequest::isPipelined);
+        boolean canPipeline = call.isPipelined() && areAllPipelined();
         if ((isAlone || canPipeline) && !mustWaitForTurn()) {
             start(call);
         }

@@ -173,7 +173,7 @@ public final class RequestScheduler {
             work.run();
         } finally {
             isTiming = false;
-            charge(owner, cpuTimeNs.getAsLong() - startCpuNs);
+            charge(owner, startCpuNs);
             if (!isResuming) {
                 scheduleSlice();
             }
@@ -183,10 +183,15 @@ public final class RequestScheduler {
     /// Accounts for the work that has just ended. The slice counts elapsed time, for which other
     /// connections have waited. The owner is judged by CPU time, because a pause of the whole
     /// process can interrupt anybody's request.
-    private void charge(Supplier<ResourceOwner> owner, long cpuNs) {
+    private void charge(Supplier<ResourceOwner> owner, long startCpuNs) {
         long endNs = nanoTime.getAsLong();
         long durationNs = endNs - startNs;
         usedNs += durationNs;
+        if (!isResuming && durationNs < SLICE_NS) {
+            // Its CPU time is below every threshold, and reading it takes a system call.
+            return;
+        }
+        long cpuNs = cpuTimeNs.getAsLong() - startCpuNs;
         if (isResuming || cpuNs >= SLICE_NS) {
             waiting.charge(owner.get(), cpuNs);
         }

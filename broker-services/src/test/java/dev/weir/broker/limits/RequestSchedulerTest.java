@@ -22,6 +22,7 @@ class RequestSchedulerTest {
     private final Map<ResourceOwner, Long> servedMs = new HashMap<>();
     private long nowNs;
     private long pausedNs;
+    private int cpuClockReads;
     private long queueAgeMs;
     private final RequestScheduler scheduler =
             new RequestScheduler(
@@ -31,7 +32,17 @@ class RequestSchedulerTest {
                     },
                     () -> queueAgeMs,
                     () -> nowNs,
-                    () -> nowNs - pausedNs);
+                    () -> {
+                        cpuClockReads++;
+                        return nowNs - pausedNs;
+                    });
+
+    @Test
+    void shortRequestOnAnIdleLoopReadsTheCpuClockOnce() {
+        send("alice", 1);
+
+        assertThat(cpuClockReads).isOne();
+    }
 
     @Test
     void burstIsInterruptedAfterEachSlice() {
