@@ -10,6 +10,8 @@ off_heap_mib=256
 max_default_heap_mib=8192
 # Below this CPU limit, a node runs without the optimizing compiler; see docs/guides/sizing.md.
 min_optimizing_millicores=250
+# From this heap size, a node uses transparent huge pages; see docs/guides/memory.md.
+min_huge_page_heap_mib=1024
 
 # Reports a configuration error. For a node, the exit code is EX_CONFIG, which a supervisor can tell from a crash.
 fail() {
@@ -117,6 +119,13 @@ size_server_heap() {
     fi
 }
 
+# Huge pages save CPU time, but make memory resident earlier, which matters for a small heap or a tight limit.
+select_page_size() {
+    parse_heap
+    [ "$heap_mib" -ge $min_huge_page_heap_mib ] || return 0
+    if [ -z "$limit_mib" ] || [ "$limit_mib" -ge $((2 * heap_mib)) ]; then jvm="-XX:+UseTransparentHugePages $jvm"; fi
+}
+
 # A small container has no space for the default heap of the node that 'weir dev' starts beside its own JVM.
 size_dev_heap() {
     read_limit
@@ -161,7 +170,10 @@ case ${WEIR_JVM_OPTS-} in
     *-Xm[sx]* | *HeapSize=* | *RAMPercentage=*) ;;
     *)
         case ${1-} in
-            server) size_server_heap ;;
+            server)
+                size_server_heap
+                select_page_size
+                ;;
             dev) size_dev_heap ;;
         esac
         [ $kind = cli ] || jvm="-Xms${initial_heap:-$heap} $jvm"

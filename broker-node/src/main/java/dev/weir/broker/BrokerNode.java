@@ -324,7 +324,7 @@ public final class BrokerNode implements AutoCloseable {
         shutdown.add(Component.DATA, data::close);
         directories = data;
         data.observeFlushes(metrics::flushed);
-        var loops = EventLoops.start(config.workerThreads());
+        var loops = EventLoops.start(config.eventLoopThreads());
         eventLoops = loops;
         shutdown.add(Component.EVENT_LOOPS, loops::close);
         var peers =

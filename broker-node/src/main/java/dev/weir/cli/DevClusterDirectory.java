@@ -139,7 +139,7 @@ final class DevClusterDirectory {
             var draft = nodeDirectory.resolve(DRAFT_NAME);
             // The settings may contain secrets.
             Files.createFile(draft, PrivateDirectories.fileAttributes(draft));
-            Files.writeString(draft, configText(id, ports.get(id - 1), options));
+            Files.writeString(draft, configText(id, nodes, ports.get(id - 1), options));
             voters.add(new NodeDirectories(BrokerConfig.load(draft)).format(clusterId).toString());
         }
         for (var id = 1; id <= nodes; id++) {
@@ -159,7 +159,14 @@ final class DevClusterDirectory {
         return root.resolve("node-" + id);
     }
 
-    private static String configText(int id, NodePorts ports, Options options) {
+    /// Divides the cores among the event loops of all nodes. More loops than cores cannot run in
+    /// parallel, and only wake each other (ADR 0054).
+    static Map<String, Integer> threadSettings(int cores, int nodes) {
+        int loops = Math.ceilDiv(cores, nodes);
+        return loops < cores ? Map.of("event.loop.threads", loops) : Map.of();
+    }
+
+    private static String configText(int id, int nodes, NodePorts ports, Options options) {
         var listenAddress =
                 new HostPort(
                         Objects.requireNonNullElse(options.listenHost(), LOOPBACK), ports.client());
@@ -172,6 +179,9 @@ final class DevClusterDirectory {
         settings.put("metrics.address", new HostPort(LOOPBACK, ports.metrics()));
         settings.put("console.address", new HostPort(LOOPBACK, ports.console()));
         settings.put("auto.create.topics.enable", true);
+        if (!options.settings().containsKey("worker.threads")) {
+            settings.putAll(threadSettings(Runtime.getRuntime().availableProcessors(), nodes));
+        }
         if (listenAddress.isWildcard()) {
             settings.put("advertised.address", new HostPort(LOOPBACK, ports.client()));
         }

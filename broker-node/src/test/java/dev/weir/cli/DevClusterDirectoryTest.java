@@ -26,6 +26,13 @@ class DevClusterDirectoryTest {
     @TempDir Path directory;
 
     @Test
+    void dividesTheCoresAmongTheEventLoopsOfAllNodes() {
+        assertThat(DevClusterDirectory.threadSettings(2, 3)).containsEntry("event.loop.threads", 1);
+        assertThat(DevClusterDirectory.threadSettings(8, 3)).containsEntry("event.loop.threads", 3);
+        assertThat(DevClusterDirectory.threadSettings(8, 1)).isEmpty();
+    }
+
+    @Test
     void restartsWithTheSameOptionsButRejectsOthers(@TempDir Path root) {
         var options = new DevClusterDirectory.Options(0, "0.0.0.0", Map.of("num.partitions", "3"));
         var created = DevClusterDirectory.prepare(root, 1, 1, options);

@@ -164,6 +164,21 @@ class LaunchScriptTest {
         assertThat(launch("server").contains("-XX:TieredStopAtLevel=1")).isEqualTo(isDisabled);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "1g, max, true",
+        "1023m, max, false",
+        "'', 3221225472, true",
+        "1g, 1610612736, false"
+    })
+    void usesHugePagesForALargeHeapUnlessTheLimitIsTight(String heap, String limit, boolean isUsed)
+            throws Exception {
+        environment.put("WEIR_HEAP", heap);
+        cgroup("0::/", "memory.max", limit);
+
+        assertThat(launch("server").contains("-XX:+UseTransparentHugePages")).isEqualTo(isUsed);
+    }
+
     @Test
     void heapVariableOverridesSizeFromLimit() throws Exception {
         environment.put("WEIR_HEAP", "768m");

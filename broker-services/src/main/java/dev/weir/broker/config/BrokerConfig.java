@@ -280,6 +280,12 @@ public final class BrokerConfig {
         return threads > 0 ? threads : Runtime.getRuntime().availableProcessors();
     }
 
+    /// Returns the number of event loops that serve connections, at least 1.
+    public int eventLoopThreads() {
+        var threads = get(BrokerConfigKey.EVENT_LOOP_THREADS);
+        return threads > 0 ? threads : workerThreads();
+    }
+
     /// Returns the most threads that each coordinator may use, at least 1.
     public int coordinatorThreads() {
         var threads = get(BrokerConfigKey.COORDINATOR_THREADS);

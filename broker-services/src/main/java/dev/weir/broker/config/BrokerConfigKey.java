@@ -682,9 +682,18 @@ public record BrokerConfigKey<T>(
                     ConfigValueType.integer(0, 1024),
                     "",
                     "0",
-                    "The number of threads in each of these pools: network event loops, partition"
-                        + " workers, disk readers (at least 2), record encoders and log recovery. 0"
-                        + " means one thread per CPU core.");
+                    "The number of threads in each of these pools: partition workers,"
+                            + " disk readers (at least 2), record encoders and log recovery. 0"
+                            + " means one thread per CPU core.");
+    public static final BrokerConfigKey<Integer> EVENT_LOOP_THREADS =
+            optional(
+                    "event.loop.threads",
+                    ConfigValueType.integer(0, 1024),
+                    "",
+                    "0",
+                    "The number of event loops, which serve connections and append"
+                            + " records. Lower it if several nodes share a machine's cores. 0"
+                            + " means as many as `worker.threads`.");
     public static final BrokerConfigKey<Integer> COORDINATOR_THREADS =
             optional(
                     "coordinator.threads",
