@@ -7,6 +7,7 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalNettyChannelCredentials;
 import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.InternalProtocolNegotiator;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -190,10 +191,10 @@ public final class LargeHttp2Frames {
                 ctx.pipeline().remove(this);
                 var settings = new Http2Settings().maxFrameSize(MAX_FRAME_BYTES);
                 // A failed write closes the connection, which fails its calls.
-                var unused =
-                        connection
-                                .encoder()
-                                .writeSettings(http2Context, settings, http2Context.newPromise());
+                connection
+                        .encoder()
+                        .writeSettings(http2Context, settings, http2Context.newPromise())
+                        .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
             }
             ctx.fireChannelRead(message);
         }
