@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 
+import dev.weir.api.internal.v1.FeedMetadataRequest;
+import dev.weir.api.internal.v1.FeedMetadataResponse.EventCase;
+import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.CreateTopicRequest;
@@ -20,6 +23,7 @@ import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.RecordSet;
 import dev.weir.api.v1.TopicRef;
 
+import io.grpc.ManagedChannelBuilder;
 import io.grpc.StatusRuntimeException;
 
 import org.junit.jupiter.api.Tag;
@@ -29,6 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /// Tests a broker that is not a voter of the metadata quorum, in a cluster with three voters.
 @Tag("long")
@@ -62,6 +68,8 @@ class ObserverBrokerTest {
                                     .getVotersList())
                     .hasSize(3);
 
+            assertVoterSendsOnlyMissedChanges(cluster);
+
             // The observer started with the first voter. When that voter stops, it switches to the
             // next.
             cluster.stop(1);
@@ -69,6 +77,34 @@ class ObserverBrokerTest {
                     .isGreaterThan(first.getMetadataOffset());
             append(cluster, "after");
             assertThat(cluster.halts()).isEmpty();
+        }
+    }
+
+    private static void assertVoterSendsOnlyMissedChanges(TestCluster cluster) {
+        var address = cluster.internalAddress(2);
+        var channel =
+                ManagedChannelBuilder.forAddress(address.host(), address.port())
+                        .usePlaintext()
+                        .build();
+        try {
+            var voter =
+                    MetadataFeedServiceGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(60, TimeUnit.SECONDS);
+            var request = FeedMetadataRequest.newBuilder().setNodeId(OBSERVER);
+            request.setPosition(
+                    voter.feedMetadata(request.build()).next().getQuorum().getPosition());
+            create(cluster, "missed");
+            cluster.awaitMetadataSync();
+
+            var feed = voter.feedMetadata(request.setCanResume(true).build());
+
+            assertThat(
+                            Stream.generate(() -> feed.next().getEventCase())
+                                    .filter(event -> event != EventCase.QUORUM)
+                                    .limit(2))
+                    .containsExactly(EventCase.RESUMED, EventCase.CHANGE);
+        } finally {
+            channel.shutdownNow();
         }
     }
 

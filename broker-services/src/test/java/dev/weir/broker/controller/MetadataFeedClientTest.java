@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.controller;
 
+import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.internal.v1.FeedMetadataRequest;
@@ -9,12 +11,14 @@ import dev.weir.api.internal.v1.MetadataFeedServiceGrpc;
 import dev.weir.api.internal.v1.QuorumView;
 import dev.weir.common.TimelineHistory;
 import dev.weir.common.TimelinePosition;
+import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.controller.core.RecoveredImage;
 import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.image.RecoveryEpoch;
+import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataBatch;
 
@@ -67,6 +71,9 @@ class MetadataFeedClientTest {
     /// The view that the voter sends before its image. It sends no image if it is behind.
     private volatile QuorumView sentView;
 
+    /// Whether the voter ends a feed after its image.
+    private volatile boolean endsAfterImage;
+
     private Server voter;
 
     @BeforeEach
@@ -87,6 +94,34 @@ class MetadataFeedClientTest {
             assertThat(imageReceived.await(60, TimeUnit.SECONDS)).isTrue();
             assertThat(feeds).hasValue(2);
         }
+    }
+
+    @Test
+    void resumesWithoutAnImageOnlyAfterItHasProcessedOne() {
+        ownImage = activate(ClusterImage.EMPTY, 1);
+        sentImage = ownImage;
+        endsAfterImage = true;
+        try (var client = client(this::open)) {
+            client.start();
+
+            await().until(() -> feeds.get() == 3 && client.isReceiving());
+            assertThat(images).as("a failed and a successful image").hasValue(2);
+        }
+    }
+
+    @Test
+    void changeThatExceedsABatchReachesTheObserver() {
+        var before = activate(ClusterImage.EMPTY, 1);
+        var large =
+                new ConfigSet(
+                        new ConfigScope.Cluster(), "key", "x".repeat(MetadataBatch.MAX_BYTES));
+        var applied =
+                (ApplyResult.Applied) before.apply(new MetadataBatch(1, 1, List.of(large)), 1, 2);
+
+        var change = MetadataFeedCodec.encodeChange(applied.image(), applied.delta());
+
+        assertThat(MetadataFeedCodec.applyChange(before, change).image())
+                .isEqualTo(applied.image());
     }
 
     @Test
@@ -290,6 +325,10 @@ class MetadataFeedClientTest {
                 FeedMetadataRequest request,
                 StreamObserver<FeedMetadataResponse> responseObserver) {
             feeds.incrementAndGet();
+            if (request.getCanResume()) {
+                responseObserver.onNext(FeedMetadataResponse.newBuilder().setResumed(true).build());
+                return;
+            }
             var commitIndex = commitIndexes.poll();
             if (commitIndex != null) {
                 var view = QuorumView.newBuilder().setLeaderId(1).setCommittedIndex(commitIndex);
@@ -305,6 +344,9 @@ class MetadataFeedClientTest {
             }
             for (var part : MetadataFeedCodec.encodeImage(sentImage)) {
                 responseObserver.onNext(FeedMetadataResponse.newBuilder().setImage(part).build());
+            }
+            if (endsAfterImage) {
+                responseObserver.onCompleted();
             }
         }
     }

@@ -225,7 +225,7 @@ class SecurityApiTest {
         assertThat(security.listAcls(of("many"))).isEqualTo(acls);
         assertThat(history("User:many").getFirst())
                 .endsWith(
-                        "created the ACL 'deny User:many read on topic z' and made 249 more"
+                        "created the ACL 'deny User:many read on topic z' and made 3999 more"
                                 + " changes");
         var deletion = security.deleteAcls(List.of(of("many")));
         assertThat(deletion.getDeletedCount()).isEqualTo(7_001);

@@ -13,6 +13,8 @@ import java.util.UUID;
 /// @param replicas the replicas by node id, counting reassignments as complete
 /// @param preferredLeaders the first of those replicas, by node id
 /// @param leaders the partitions that each node leads now
+/// @param displacedLeaders the partitions that each node does not lead although it is the first of
+///   their current replicas
 /// @param inSync the partitions that have each node in their ISR
 /// @param directories the current replicas in each log directory
 /// @param paidReplicas `replicas`, divided by [TopicImage#payer]
@@ -21,6 +23,7 @@ public record TopicCounts(
         Counts<Integer> replicas,
         Counts<Integer> preferredLeaders,
         Counts<Integer> leaders,
+        Counts<Integer> displacedLeaders,
         Counts<Integer> inSync,
         Counts<UUID> directories,
         Counts<PayerOnNode> paidReplicas,
@@ -28,6 +31,7 @@ public record TopicCounts(
 
     static final TopicCounts EMPTY =
             new TopicCounts(
+                    Counts.empty(),
                     Counts.empty(),
                     Counts.empty(),
                     Counts.empty(),
@@ -59,6 +63,7 @@ public record TopicCounts(
         private final Counts.Builder<Integer> replicas;
         private final Counts.Builder<Integer> preferredLeaders;
         private final Counts.Builder<Integer> leaders;
+        private final Counts.Builder<Integer> displacedLeaders;
         private final Counts.Builder<Integer> inSync;
         private final Counts.Builder<UUID> directories;
         private final Counts.Builder<PayerOnNode> paidReplicas;
@@ -68,6 +73,7 @@ public record TopicCounts(
             replicas = new Counts.Builder<>(before.replicas);
             preferredLeaders = new Counts.Builder<>(before.preferredLeaders);
             leaders = new Counts.Builder<>(before.leaders);
+            displacedLeaders = new Counts.Builder<>(before.displacedLeaders);
             inSync = new Counts.Builder<>(before.inSync);
             directories = new Counts.Builder<>(before.directories);
             paidReplicas = new Counts.Builder<>(before.paidReplicas);
@@ -110,6 +116,9 @@ public record TopicCounts(
             if (state.leader().isPresent()) {
                 leaders.add(state.leader().getAsInt(), sign);
             }
+            if (!state.isLedBy(state.replicas().getFirst())) {
+                displacedLeaders.add(state.replicas().getFirst(), sign);
+            }
             for (var node : state.isr()) {
                 inSync.add(node, sign);
             }
@@ -120,6 +129,7 @@ public record TopicCounts(
                     replicas.build(),
                     preferredLeaders.build(),
                     leaders.build(),
+                    displacedLeaders.build(),
                     inSync.build(),
                     directories.build(),
                     paidReplicas.build(),

@@ -3,8 +3,6 @@ package dev.weir.broker.reassignment.core;
 
 import dev.weir.common.TopicIdPartition;
 
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -16,8 +14,7 @@ import java.util.UUID;
 public record NodeUsage(List<Disk> disks, Map<TopicIdPartition, Replica> replicas) {
     public NodeUsage {
         disks = List.copyOf(disks);
-        // Map.copyOf takes quadratic time for the consecutive hash codes of large topics.
-        replicas = Collections.unmodifiableMap(new HashMap<>(replicas));
+        replicas = Map.copyOf(replicas);
     }
 
     /// The file system of one data directory.

@@ -138,6 +138,11 @@ final class ReplicaBalancer {
             ToIntFunction<LayoutNode> count,
             ToIntFunction<LayoutNode> total,
             BiPredicate<LayoutNode, LayoutNode> transfer) {
+        var counts = nodes.stream().mapToInt(count).summaryStatistics();
+        if (counts.getMax() - counts.getMin() <= 1) {
+            // Most topics are balanced, and a search would first sort all nodes.
+            return false;
+        }
         var order =
                 Comparator.comparingInt(count)
                         .thenComparingInt(total)

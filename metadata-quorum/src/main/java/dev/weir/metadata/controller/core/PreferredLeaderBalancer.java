@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.controller.core;
 
-import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.config.LeaderBalanceConfig;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.MetadataRecord;
@@ -52,20 +51,19 @@ final class PreferredLeaderBalancer {
             return List.of();
         }
         var records = new ArrayList<MetadataRecord>();
-        for (var topic : context.image().topics().all()) {
-            for (var partition = 0; partition < topic.partitions().size(); partition++) {
-                var state = topic.partitions().get(partition);
-                if (records.size() < ControllerMaintenance.MAX_RECORDS
-                        && !state.isReassigning()
-                        && imbalanced.contains(state.replicas().getFirst())) {
-                    var topicId = topic.topicId();
-                    var index = partition;
-                    RequestedElection.preferred(
-                                    new TopicIdPartition(topicId, index), state, context)
-                            .map(next -> PartitionTransitions.asSingleChange(state, next))
-                            .map(next -> PartitionChanged.to(topicId, index, next))
-                            .ifPresent(records::add);
-                }
+        var topics = context.image().topics();
+        var candidates =
+                topics.findPartitions(
+                        state ->
+                                imbalanced.contains(state.replicas().getFirst())
+                                        && !state.isReassigning());
+        for (var id : candidates) {
+            if (records.size() < ControllerMaintenance.MAX_RECORDS) {
+                var state = topics.partition(id).orElseThrow();
+                RequestedElection.preferred(id, state, context)
+                        .map(next -> PartitionTransitions.asSingleChange(state, next))
+                        .map(next -> PartitionChanged.to(id.topicId(), id.partition(), next))
+                        .ifPresent(records::add);
             }
         }
         return records;
@@ -73,20 +71,19 @@ final class PreferredLeaderBalancer {
 
     /// Returns the brokers whose leader imbalance exceeds the configured percentage.
     private static SortedSet<Integer> imbalancedBrokers(DecisionContext context) {
-        var preferred = new TreeMap<Integer, Integer>();
-        var ledElsewhere = new TreeMap<Integer, Integer>();
-        for (var topic : context.image().topics().all()) {
-            for (var state : topic.partitions()) {
-                var nodeId = state.replicas().getFirst();
-                preferred.merge(nodeId, 1, Integer::sum);
-                ledElsewhere.merge(nodeId, state.isLedBy(nodeId) ? 0 : 1, Integer::sum);
-            }
+        var topics = context.image().topics();
+        var preferred = new TreeMap<>(topics.counts().preferredLeaders().byKey());
+        // That total counts reassignments as complete.
+        for (var id : topics.reassigning()) {
+            var state = topics.partition(id).orElseThrow();
+            preferred.merge(state.finalReplicas().getFirst(), -1L, Long::sum);
+            preferred.merge(state.replicas().getFirst(), 1L, Long::sum);
         }
         var percent = LeaderBalanceConfig.imbalancePercent(context.image().configs());
         var imbalanced = new TreeSet<Integer>();
         preferred.forEach(
                 (nodeId, count) -> {
-                    var moved = ledElsewhere.getOrDefault(nodeId, 0);
+                    var moved = topics.counts().displacedLeaders().of(nodeId);
                     if (100L * moved > percent * count) {
                         imbalanced.add(nodeId);
                     }

@@ -84,6 +84,11 @@ final class ReconciliationCandidates {
         return records;
     }
 
+    /// Returns whether the partition has no leader, or one whose broker may have failed.
+    boolean mayLackLeader(PartitionState state) {
+        return state.leader().isEmpty() || doubtfulMembers.contains(state.leader().getAsInt());
+    }
+
     private boolean hasDoubtfulBroker(PartitionState state) {
         for (var node : state.isr()) {
             if (doubtfulMembers.contains(node)

@@ -12,16 +12,19 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
 
 /// Decides in which order partitions get new leaders and ISRs after an event that affects many of
 /// them, such as the failure of a broker (ADR 0053).
 ///
-/// Every node must apply a whole batch before any of its partitions recovers. The first batch
-/// therefore has only the partitions that brokers have reported as recently written. The others
-/// form a backlog. It starts after a short delay, which leaves the CPU to the recovering clients,
-/// and has one batch in flight at a time, so that heartbeats and commands are not held up.
+/// Every node must apply a whole batch before any of its partitions recovers. The first batch is
+/// therefore for the partitions that brokers have reported as recently written. The others form a
+/// backlog. It starts after a short delay, which leaves the CPU to the recovering clients, and has
+/// one batch in flight at a time, so that heartbeats and commands are not held up.
 ///
 /// The order does not affect safety (ADR 0011). A partition in the backlog is in the same state as
 /// before the failure was detected. Owned by the controller and kept in memory only.
@@ -31,6 +34,9 @@ final class ReconciliationScheduler {
 
     /// The time between the changes of the written partitions and those of the others.
     static final long BACKLOG_DELAY_MS = 300;
+
+    /// A node does not delay a metadata response that has more partitions.
+    private static final int MAX_AWAITED_PARTITIONS = 1_000;
 
     /// A long backlog has larger batches, so that slow commits do not add up.
     private static final int TARGET_BATCH_COUNT = 16;
@@ -83,14 +89,16 @@ final class ReconciliationScheduler {
         wasDelayed &= !isFirst;
         needsSearch = true;
         var records = reconcileWritten(candidates, max);
+        addElectionsOfSameTopics(records, candidates, context.image().topics(), max);
         if (!records.isEmpty() && !wasDelayed && !mayOmitWrittenPartitions()) {
             wasDelayed = true;
             notBeforeMs = nowMs + BACKLOG_DELAY_MS;
         }
-        return records;
+        return List.copyOf(records.values());
     }
 
-    private List<MetadataRecord> reconcileWritten(ReconciliationCandidates candidates, int max) {
+    private SortedMap<TopicIdPartition, MetadataRecord> reconcileWritten(
+            ReconciliationCandidates candidates, int max) {
         var records = new TreeMap<TopicIdPartition, MetadataRecord>();
         for (var report : reports.values()) {
             for (var id : report.written()) {
@@ -99,7 +107,33 @@ final class ReconciliationScheduler {
                 }
             }
         }
-        return List.copyOf(records.values());
+        return records;
+    }
+
+    /// Kafka's clients request the metadata of whole topics, and a node delays its response until
+    /// all their partitions have leaders. An idle partition would thus hold up a written one.
+    private static void addElectionsOfSameTopics(
+            SortedMap<TopicIdPartition, MetadataRecord> records,
+            ReconciliationCandidates candidates,
+            TopicsImage topics,
+            int max) {
+        int limit = Math.min(max, records.size() + MAX_AWAITED_PARTITIONS);
+        var topicIds = new TreeSet<UUID>();
+        for (var id : records.keySet()) {
+            topicIds.add(id.topicId());
+        }
+        for (var topicId : topicIds) {
+            var partitions = topics.topic(topicId).orElseThrow().partitions();
+            if (partitions.size() > MAX_AWAITED_PARTITIONS) {
+                continue;
+            }
+            for (int index = 0; index < partitions.size() && records.size() < limit; index++) {
+                var id = new TopicIdPartition(topicId, index);
+                if (candidates.mayLackLeader(partitions.get(index)) && !records.containsKey(id)) {
+                    candidates.reconcile(id).ifPresent(record -> records.put(id, record));
+                }
+            }
+        }
     }
 
     private boolean mayOmitWrittenPartitions() {

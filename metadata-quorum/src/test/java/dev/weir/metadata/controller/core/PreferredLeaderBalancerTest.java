@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.metadata.image.TopicsImage;
 import dev.weir.metadata.record.ConfigSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
@@ -31,6 +32,28 @@ class PreferredLeaderBalancerTest {
     private static final long INTERVAL_MS = 300_000;
 
     private final PreferredLeaderBalancer balancer = new PreferredLeaderBalancer();
+
+    @Test
+    void checkOfABalancedClusterReadsNoPartition() {
+        var balanced =
+                ControllerFixtures.withPartition(
+                        ControllerFixtures.live(3),
+                        ControllerFixtures.partition(3, List.of(1, 2, 3), List.of()));
+        var topics = balanced.topics();
+        var unreadable =
+                new TopicsImage(
+                        null,
+                        topics.idByName(),
+                        1,
+                        topics.reassigning(),
+                        topics.degraded(),
+                        topics.counts());
+
+        assertThat(
+                        new PreferredLeaderBalancer()
+                                .tick(allLive(balanced.withTopics(unreadable)), Long.MAX_VALUE))
+                .isEmpty();
+    }
 
     @Test
     void restoresPreferredLeadersOncePerInterval() {

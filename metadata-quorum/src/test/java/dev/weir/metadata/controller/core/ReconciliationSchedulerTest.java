@@ -18,7 +18,7 @@ import java.util.List;
 
 /// Tests the order in which partitions recover after the failure of broker 1.
 class ReconciliationSchedulerTest {
-    private static final int PARTITIONS = 900;
+    private static final int PARTITIONS = 1_002;
 
     private final ControllerHarness log = ControllerHarness.withBrokers(3);
 
@@ -44,6 +44,23 @@ class ReconciliationSchedulerTest {
                 .matches(batch -> batch.records().size() == SMALL_BATCH_RECORDS);
         log.commitAll();
         assertThat(recovered()).hasSize(PARTITIONS);
+    }
+
+    @Test
+    void idlePartitionsOfASmallWrittenTopicGetTheirLeadersInTheFirstBatch() {
+        var small = ControllerFixtures.createTopic("small", 30, 3);
+        log.submit(small);
+        log.commitAll();
+        log.handle(
+                new ControllerEvent.WritesReported(
+                        2, List.of(new TopicIdPartition(small.topicId(), 0))));
+
+        kill(1);
+        log.commit();
+
+        assertThat(log.image.topics().topic("small").orElseThrow().partitions())
+                .noneMatch(state -> state.isLedBy(1));
+        assertThat(recovered()).hasSize(10);
     }
 
     @Test
