@@ -34,9 +34,10 @@ import java.util.stream.Stream;
 ///
 /// Usage: `ControllerScaleBenchmark [BROKERS TOPICS PARTITIONS_PER_TOPIC]`, with at least three
 /// brokers. The default is 100 brokers and 10,000 topics of 50 partitions, which needs a heap of
-/// 1.5 GB. Every partition has three replicas, and one in a hundred is being written.
+/// 1.5 GB. Every partition has three replicas, and about 150 on each broker are being written.
 public final class ControllerScaleBenchmark {
     private static final int VICTIM = 1;
+    private static final int WRITTEN_PER_BROKER = 150;
     private static final long DISK_BYTES = 100L << 40;
 
     private final SimulatedCluster cluster = new SimulatedCluster();
@@ -94,7 +95,9 @@ public final class ControllerScaleBenchmark {
 
     private void failAndRestartBroker() throws IOException {
         var random = new Random(1);
-        var written = topics().findPartitions(_ -> random.nextInt(100) == 0);
+        long replicas = topics().counts().replicas().of(VICTIM);
+        int oneIn = (int) Math.max(1, replicas / WRITTEN_PER_BROKER);
+        var written = topics().findPartitions(_ -> random.nextInt(oneIn) == 0);
         written.forEach(cluster::write);
         measure("activate a new controller", cluster::electController);
         measure("broker failure, written partitions", () -> cluster.kill(VICTIM));
@@ -114,11 +117,11 @@ public final class ControllerScaleBenchmark {
                 () ->
                         byLeader.values()
                                 .forEach(commands -> cluster.executeAll(commands, maxParts)));
+        long intervalMs = LeaderBalanceConfig.imbalanceCheckMs(cluster.image().configs());
         measure(
                 "return its leaderships",
                 () -> {
-                    cluster.advance(
-                            LeaderBalanceConfig.imbalanceCheckMs(cluster.image().configs()));
+                    cluster.advance(intervalMs);
                     long offset;
                     do {
                         offset = cluster.image().offset();
@@ -126,6 +129,7 @@ public final class ControllerScaleBenchmark {
                     } while (cluster.image().offset() > offset);
                 });
         check(topics().counts().leaders().of(VICTIM) > 0, "the restarted broker leads nothing");
+        measure("check the balanced leaders", () -> cluster.advance(intervalMs));
     }
 
     private void snapshot() throws IOException {
