@@ -7,7 +7,9 @@ import dev.weir.metadata.timing.PauseDetector;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -50,6 +52,7 @@ final class QuorumMemberWatchdog implements AutoCloseable {
     private final LeaderStallDetector stallDetector = new LeaderStallDetector();
 
     private final PauseDetector pauses = PauseDetector.instance();
+    private final List<Runnable> otherChecks = new CopyOnWriteArrayList<>();
     private volatile LongSupplier workAgeMs = () -> 0;
     private volatile LongSupplier toleratedWorkMs = () -> 0;
 
@@ -90,7 +93,7 @@ final class QuorumMemberWatchdog implements AutoCloseable {
 
     /// Runs `check` once per second until the watchdog is closed. It may block only on the disk.
     void addCheck(Runnable check) {
-        schedulePeriodic(timer, CHECK_MS, check);
+        otherChecks.add(check);
     }
 
     /// Sets the source of the node ids that should replace this node as the leader.
@@ -145,6 +148,7 @@ final class QuorumMemberWatchdog implements AutoCloseable {
         if (!log.isHealthy()) {
             halt.onMemberStopped(MetadataStateMachine.STOPPED);
         }
+        otherChecks.forEach(this::runOrHalt);
         checkedNs = System.nanoTime();
     }
 

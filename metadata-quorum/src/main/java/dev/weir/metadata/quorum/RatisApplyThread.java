@@ -2,10 +2,14 @@
 package dev.weir.metadata.quorum;
 
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.util.AwaitForSignal;
 
 import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 
-/// Ends the thread on which Ratis applies entries, if it fails during a shutdown.
+/// Keeps the thread on which Ratis applies entries from polling, and ends it if it fails during a
+/// shutdown.
 ///
 /// After a failure, that thread relies on closing the division to stop itself. If a close is
 /// already waiting for the thread, the second close does nothing: the thread runs in a busy loop,
@@ -23,6 +27,57 @@ final class RatisApplyThread {
     RatisApplyThread(RaftServer.Division division) {
         updater = call(read(division, "state"), "getStateMachineUpdater");
         thread = (Thread) read(updater, "updater");
+        replaceSignal();
+    }
+
+    private void replaceSignal() {
+        try {
+            var field = updater.getClass().getDeclaredField("awaitForSignal");
+            field.setAccessible(true);
+            var previous = (AwaitForSignal) field.get(updater);
+            field.set(updater, new CommitSignal());
+            previous.signal();
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(
+                    "failed to replace the field awaitForSignal of Ratis", e);
+        }
+    }
+
+    /// Returns whether the thread sleeps until it is signalled.
+    boolean isIdle() {
+        return read(updater, "awaitForSignal") instanceof CommitSignal signal
+                && signal.isIdle
+                && signal.signals.hasQueuedThreads();
+    }
+
+    /// Ratis loses a signal that arrives just before the thread waits, and therefore waits for only
+    /// 100 ms at a time. This signal is never lost, so a commit is applied at once, and an idle
+    /// thread can sleep.
+    private static final class CommitSignal extends AwaitForSignal {
+        private static final long IDLE_WAIT_MS = 5_000;
+
+        private final Semaphore signals = new Semaphore(0);
+
+        /// The first wait is short, because another thread may still use the replaced signal.
+        private volatile boolean isIdle;
+
+        CommitSignal() {
+            super("commit");
+        }
+
+        @Override
+        public boolean await(long time, TimeUnit unit) throws InterruptedException {
+            boolean isSignalled =
+                    signals.tryAcquire(
+                            isIdle ? IDLE_WAIT_MS : unit.toMillis(time), TimeUnit.MILLISECONDS);
+            isIdle = signals.drainPermits() == 0 && !isSignalled;
+            return !isIdle;
+        }
+
+        @Override
+        public void signal() {
+            signals.release();
+        }
     }
 
     /// Blocks until the thread has ended, and stops it if it has failed. The division must be

@@ -223,6 +223,10 @@ final class RatisMetadataLog implements MetadataLog, AutoCloseable {
                 .toList();
     }
 
+    RatisApplyThread applyThread() {
+        return applyThread;
+    }
+
     boolean isLeader() {
         return division.getInfo().isLeader();
     }

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.metadata.quorum;
 
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
-
-import java.nio.file.Path;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /// Builds the Ratis configuration. The comments explain why each default is overridden (ADR 0005).
 final class RatisProperties {
@@ -65,7 +64,7 @@ final class RatisProperties {
         // This limits the size of an entry. The write buffer must hold one, including its framing.
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
                 properties, SizeInBytes.valueOf("1MB"));
-        RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf("2MB"));
+        RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf("1028KB"));
         // By default a follower holds entries back until the previous ones are flushed. If a
         // snapshot is installed in that time, the held entries make the log worker fail.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);

@@ -456,6 +456,13 @@ class RatisMetadataLogTest {
     }
 
     @Test
+    void applyThreadOfAnIdleQuorumDoesNotPoll() {
+        var log = startLeader(config(directory), new RecordingLogListener());
+
+        await("the apply thread sleeps").until(log.applyThread()::isIdle);
+    }
+
+    @Test
     void ratisUsesTheAdaptiveTimeouts() {
         var log = startLeader(config(directory), new RecordingLogListener());
 
