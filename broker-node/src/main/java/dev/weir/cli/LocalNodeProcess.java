@@ -47,6 +47,7 @@ final class LocalNodeProcess {
         // From plain jars, the codecs unpack native libraries, which a node does not delete.
         var temporary = config.toAbsolutePath().resolveSibling("native-libraries");
         var options = new ArrayList<>(jvmOptions);
+        options.add("-D" + ProcessWatcher.PARENT_PIPE_PROPERTY + "=true");
         if (SelfLauncher.usesPlainJars()) {
             DevClusterDirectory.delete(temporary);
             if (temporary.toFile().mkdir()) {
@@ -65,7 +66,6 @@ final class LocalNodeProcess {
                         .redirectError(Redirect.appendTo(log.toFile()));
         try {
             var process = builder.start();
-            process.getOutputStream().close();
             return new LocalNodeProcess(config, log, process, readFirstLine(process));
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -2,6 +2,8 @@
 package dev.weir.cli;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -12,7 +14,33 @@ final class ProcessWatcher {
 
     private static final long POLL_INTERVAL_MS = 200;
 
+    /// The system property by which a parent process promises to keep this process's standard input
+    /// open for as long as it runs.
+    static final String PARENT_PIPE_PROPERTY = "weir.parent.pipe";
+
     private ProcessWatcher() {}
+
+    /// Like [#onExit(long, Runnable)], but uses no CPU while the process keeps a pipe open.
+    ///
+    /// @param pipe is read to its end; no other process may have its writing end
+    static void onExit(long pid, InputStream pipe, Runnable action) {
+        Thread.ofPlatform()
+                .daemon()
+                .name("weir-parent-pipe")
+                .start(
+                        () -> {
+                            awaitEnd(pipe);
+                            onExit(pid, action);
+                        });
+    }
+
+    private static void awaitEnd(InputStream pipe) {
+        try {
+            pipe.transferTo(OutputStream.nullOutputStream());
+        } catch (IOException _) {
+            // Polling works without the pipe.
+        }
+    }
 
     /// Runs `action` once process `pid` has ended, on the calling thread if it has already.
     static void onExit(long pid, Runnable action) {

@@ -4,7 +4,6 @@ package dev.weir.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.config.ConfigEnvironment;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -30,6 +29,17 @@ final class SelfLauncher {
     /// Matches the options that set the heap size. It mirrors the check in `launch.sh`.
     private static final Pattern HEAP_SIZES = Pattern.compile("-Xm[sx]|HeapSize=|RAMPercentage=");
 
+    /// An idle node gradually touches all of its young generation, so that starts small, and grows
+    /// by a twentieth with each collection while they take more than 1% of the time. Netty fills 2 MiB
+    /// for each arena.
+    private static final List<String> SMALL_FOOTPRINT =
+            List.of(
+                    "-Xms128m",
+                    "-XX:NewSize=8m",
+                    "-XX:YoungGenerationSizeSupplement=0",
+                    "-XX:YoungGenerationSizeIncrement=5",
+                    "-Dio.netty.allocator.numDirectArenas=2");
+
     private SelfLauncher() {}
 
     /// Returns whether Weir runs from a class path instead of the single-file binary.
@@ -40,14 +50,18 @@ final class SelfLauncher {
     /// Returns the heap options for a node. Returns none if the user's JVM options already set a
     /// size, because a JVM does not start with `-Xmx` below `-Xms`.
     ///
-    /// @param defaultSize the size in `-Xmx` syntax, used unless `WEIR_HEAP` is set
+    /// The defaults favour a small idle node. With `WEIR_HEAP`, the memory is sized as for `weir
+    /// server`.
+    ///
+    /// @param defaultSize the size in `-Xmx` syntax, at least 192m, used unless `WEIR_HEAP` is set
     static List<String> heapOptions(Map<String, String> environment, String defaultSize) {
         if (HEAP_SIZES.matcher(environment.getOrDefault(JVM_OPTIONS, "")).find()) {
             return List.of();
         }
         var configured = environment.getOrDefault("WEIR_HEAP", "");
-        var size = configured.isEmpty() ? defaultSize : configured;
-        return List.of("-Xms" + size, "-Xmx" + size);
+        return configured.isEmpty()
+                ? Stream.concat(SMALL_FOOTPRINT.stream(), Stream.of("-Xmx" + defaultSize)).toList()
+                : List.of("-Xms" + configured, "-Xmx" + configured);
     }
 
     /// Returns a builder for a `weir` process. The process id will be that of the JVM, because no

@@ -20,6 +20,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -182,6 +183,9 @@ final class ServerCommand implements Callable<Integer> {
             long pid = stopWith;
             ProcessWatcher.onExit(
                     pid,
+                    Boolean.getBoolean(ProcessWatcher.PARENT_PIPE_PROPERTY)
+                            ? System.in
+                            : InputStream.nullInputStream(),
                     () -> {
                         LoggerFactory.getLogger(ServerCommand.class)
                                 .warn("Shutting down because parent process {} has exited", pid);

@@ -218,7 +218,9 @@ class LaunchScriptTest {
 
         assertThat(launch("server")).contains("-Xms512m", "-Xmx512m");
         assertThat(SelfLauncher.heapOptions(environment, "256m"))
-                .containsExactly("-Xms256m", "-Xmx256m");
+                .contains("-Xms128m", "-XX:NewSize=8m", "-Xmx256m");
+        assertThat(SelfLauncher.heapOptions(Map.of("WEIR_HEAP", "1g"), "256m"))
+                .containsExactly("-Xms1g", "-Xmx1g");
     }
 
     /// The AOT caches are valid only for the jar path with which they were created.

@@ -10,6 +10,20 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 class ProcessWatcherTest {
+    @Test
+    void reportsAKilledProcessThatHeldAPipe() throws IOException {
+        var process = new ProcessBuilder("cat").start();
+        var exited = new CompletableFuture<Boolean>();
+        try {
+            ProcessWatcher.onExit(
+                    process.pid(), process.getInputStream(), () -> exited.complete(true));
+            assertThat(exited).isNotDone();
+        } finally {
+            process.toHandle().destroyForcibly();
+        }
+
+        assertThat(exited).succeedsWithin(Duration.ofSeconds(30));
+    }
 
     @Test
     void reportsAKilledProcess() throws IOException {
