@@ -8,7 +8,6 @@ import dev.weir.broker.health.HealthService;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.security.AccessControl;
-import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.ClusterStatusCollector;
 import dev.weir.broker.status.ClusterStatusService;
 import dev.weir.broker.status.DiskShareMonitor;
@@ -21,7 +20,7 @@ import dev.weir.broker.status.OutageStartTracker;
 import dev.weir.broker.status.PeerReachabilityMonitor;
 import dev.weir.broker.status.ResourceOwnerMonitor;
 import dev.weir.broker.status.TrafficSampler;
-import dev.weir.broker.status.wire.NodeStatusCodec;
+import dev.weir.broker.status.wire.PeerPinger;
 import dev.weir.diskspace.DiskSpace;
 import dev.weir.mailbox.StreamTimer;
 
@@ -29,8 +28,6 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 
 /// Creates the cluster status and health services and starts their background monitors.
 ///
@@ -105,12 +102,10 @@ record ClusterStatusWiring(
         int nodeId = dependencies.identity().nodeId();
         var traffic = new TrafficSampler(metrics::producedBytes, metrics::fetchedBytes, timers);
         traffic.start();
+        var pinger = new PeerPinger(client, nodeId, timers, ClusterStatusCollector.TIMEOUT_MS);
         var peers =
                 new PeerReachabilityMonitor(
-                        nodeId,
-                        dependencies.metadata()::image,
-                        node -> ping(client, nodeId, node),
-                        timers);
+                        nodeId, dependencies.metadata()::image, pinger::ping, timers);
         peers.start();
         var monitor =
                 new NodeSymptomSampler(
@@ -138,13 +133,6 @@ record ClusterStatusWiring(
                 dependencies.groups(),
                 traffic,
                 dependencies.resourceUsage());
-    }
-
-    private static CompletableFuture<Optional<Long>> ping(PeerClient peers, int self, int node) {
-        long deadlineMs = StreamTimer.nowMs() + ClusterStatusCollector.TIMEOUT_MS;
-        return NodeStatusCodec.callPing(
-                        peers, node, RequestContext.ofNode(self).withDeadline(deadlineMs))
-                .exceptionally(_ -> Optional.empty());
     }
 
     private static List<Path> directories(BrokerConfig config) {

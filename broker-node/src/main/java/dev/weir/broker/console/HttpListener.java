@@ -6,6 +6,7 @@ import com.sun.net.httpserver.HttpHandler;
 
 import dev.weir.broker.admission.ConnectionAdmission;
 import dev.weir.broker.metrics.ConnectionRefusals;
+import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.AuthenticationService;
 import dev.weir.broker.tls.TlsAcceptor;
@@ -85,6 +86,7 @@ public final class HttpListener implements AutoCloseable {
         this.handler = handler;
         var threads = new DefaultThreadFactory("weir-http", true);
         loop = new MultiThreadIoEventLoopGroup(1, threads, NioIoHandler.newFactory());
+        EventLoops.preventIdleWakeUps(loop);
         var bound =
                 new ServerBootstrap()
                         .group(loop)

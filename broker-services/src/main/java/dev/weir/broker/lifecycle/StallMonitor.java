@@ -7,6 +7,7 @@ import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 
@@ -65,7 +66,7 @@ public final class StallMonitor {
                 workers,
                 oldestFlushMs,
                 nowMs,
-                threadId -> ManagementFactory.getThreadMXBean().getThreadCpuTime(threadId));
+                ManagementFactory.getThreadMXBean()::getThreadCpuTime);
     }
 
     /// @param cpuTime returns the CPU time of the thread with a given id, in nanoseconds
@@ -165,7 +166,7 @@ public final class StallMonitor {
                     long ageMs = atMs - sentMs;
                     return new Delay(ageMs, Math.max(atMs - progressMs, ageMs / BUSY_FACTOR));
                 }
-                if (atMs - sentMs < PROBE_INTERVAL_MS) {
+                if (atMs - sentMs < PROBE_INTERVAL_MS || (threadId != NO_THREAD && isIdlePool())) {
                     return Delay.NONE;
                 }
                 progressCpuNs = threadCpuNs();
@@ -179,6 +180,13 @@ public final class StallMonitor {
                 run();
             }
             return Delay.NONE;
+        }
+
+        /// A probe would only wake up a thread of such a pool.
+        private boolean isIdlePool() {
+            return pool instanceof ThreadPoolExecutor threads
+                    && threads.getQueue().isEmpty()
+                    && threads.getActiveCount() == 0;
         }
 
         @GuardedBy("this")

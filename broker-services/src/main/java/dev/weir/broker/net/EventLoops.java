@@ -99,10 +99,14 @@ public final class EventLoops implements AutoCloseable {
         var loops =
                 new MultiThreadIoEventLoopGroup(
                         threads, new DefaultThreadFactory(name, true), handlers);
-        // A loop with no scheduled task wakes up every second. A distant no-op task prevents that.
+        preventIdleWakeUps(loops);
+        return loops;
+    }
+
+    /// Schedules a distant task on each loop, because a loop without one wakes up every second.
+    public static void preventIdleWakeUps(EventLoopGroup loops) {
         for (var loop : loops) {
             var _ = loop.scheduleWithFixedDelay(() -> {}, 1, 1, TimeUnit.DAYS);
         }
-        return loops;
     }
 }

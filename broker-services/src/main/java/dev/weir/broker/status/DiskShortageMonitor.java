@@ -12,15 +12,16 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadFactory;
 import java.util.function.Function;
 
 /// Reports the shortages that the free bytes of the data directories do not show: a lack of inodes,
 /// and a full disk of a separate metadata directory.
 ///
-/// Thread-safe; never blocks. Each measurement runs on a thread of its own, because it never
-/// returns on a hung disk.
+/// Thread-safe; never blocks. The measurements run on a thread of their own, because they never
+/// return on a hung disk.
 public final class DiskShortageMonitor {
     private static final long INTERVAL_MS = 2_000;
 
@@ -28,8 +29,9 @@ public final class DiskShortageMonitor {
     private static final long MIN_METADATA_BYTES = 16L << 20;
 
     private static final int NEARLY_FULL_PERCENT = 10;
-    private static final ThreadFactory THREADS =
-            Thread.ofPlatform().daemon().name("weir-disk-inodes").factory();
+    private static final Executor THREADS =
+            Executors.newCachedThreadPool(
+                    Thread.ofPlatform().daemon().name("weir-disk-inodes").factory());
 
     private final List<Path> dataDirectories;
     private final Path metadataDirectory;
@@ -48,7 +50,7 @@ public final class DiskShortageMonitor {
 
     /// Measures the disks now, and then regularly until the timers are closed.
     public void start(StreamTimer timers) {
-        THREADS.newThread(() -> measureAndReschedule(timers)).start();
+        THREADS.execute(() -> measureAndReschedule(timers));
     }
 
     private void measureAndReschedule(StreamTimer timers) {

@@ -8,14 +8,16 @@ import dev.weir.broker.status.core.NodeDiagnostics.UnreachablePeer;
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.BrokerState;
+import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
+
+import org.jspecify.annotations.Nullable;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,6 +62,10 @@ public final class PeerReachabilityMonitor {
 
     @GuardedBy("this")
     private final Map<Target, Probe> probes = new HashMap<>();
+
+    // Used only by the timer thread.
+    private @Nullable BrokersImage brokers;
+    private Map<Target, Supplier<CompletableFuture<Optional<Long>>>> attempts = Map.of();
 
     /// @param ping returns the metadata offset of a node, or empty if that node does not respond
     public PeerReachabilityMonitor(
@@ -128,23 +134,30 @@ public final class PeerReachabilityMonitor {
 
     private void tick() {
         start();
-        var targets = new HashSet<Target>();
-        for (var broker : image.get().brokers().all()) {
+        var current = image.get().brokers();
+        if (!current.equals(brokers)) {
+            brokers = current;
+            updateTargets(current);
+        }
+        attempts.forEach(this::probe);
+    }
+
+    private void updateTargets(BrokersImage current) {
+        attempts = new HashMap<>();
+        for (var broker : current.all()) {
             if (broker.isFenced() || broker.nodeId() == nodeId) {
                 continue;
             }
             var internal = new Target(broker.nodeId(), broker.incarnation(), Listener.INTERNAL);
-            targets.add(internal);
-            probe(internal, () -> ping.apply(broker.nodeId()));
+            attempts.put(internal, () -> ping.apply(broker.nodeId()));
             var address = broker.registration().clientEndpoint();
             if (!address.isLoopback() && !broker.registration().internalEndpoint().isLoopback()) {
                 var client = new Target(broker.nodeId(), broker.incarnation(), Listener.CLIENT);
-                targets.add(client);
-                probe(client, () -> connect(address));
+                attempts.put(client, () -> connect(address));
             }
         }
         synchronized (this) {
-            probes.keySet().retainAll(targets);
+            probes.keySet().retainAll(attempts.keySet());
         }
     }
 

@@ -89,9 +89,11 @@ public final class ResourceOwnerMonitor {
     void sample() {
         var percents = new LinkedHashMap<Key, Long>();
         for (var each : resources.budgets()) {
-            var usage = each.budget().usage(each.name());
             var activity = each.budget().pollActivity();
-            percents.putAll(largest(usage, holding -> isLimited(usage, holding, activity)));
+            if (each.budget().usedBytes() > 0) {
+                var usage = each.budget().usage(each.name());
+                percents.putAll(largest(usage, holding -> isLimited(usage, holding, activity)));
+            }
         }
         percents.keySet().forEach(key -> series.putIfAbsent(key, new Series(0, false, 0)));
         series.replaceAll((key, before) -> next(before, percents.get(key)));

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.lifecycle;
 
+import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Tests how [StallMonitor] measures stalled executors and flushes, using a manual clock and task
@@ -104,6 +109,32 @@ class StallMonitorTest {
             nowMs.addAndGet(500);
             cpuTime.addAndGet(StallMonitor.MIN_PROGRESS_NS);
             monitor.stallMs();
+        }
+    }
+
+    @Test
+    void poolIsProbedOnlyWhileItHasWork() {
+        var release = new CompletableFuture<Boolean>();
+        try (var threads = (ThreadPoolExecutor) Executors.newFixedThreadPool(1)) {
+            var workers = new StallMonitor(List.of(), List.of(threads), flushMs::get, nowMs::get);
+            for (int beat = 0; beat < 3; beat++) {
+                workers.oldestWorkMs();
+                await("the pool is idle")
+                        .until(
+                                () ->
+                                        threads.getCompletedTaskCount() > 0
+                                                && threads.getActiveCount() == 0);
+                nowMs.addAndGet(700);
+            }
+            assertThat(threads.getTaskCount()).isEqualTo(1);
+
+            threads.execute(release::join);
+            await("the pool is blocked").until(() -> release.getNumberOfDependents() > 0);
+            workers.oldestWorkMs();
+            nowMs.addAndGet(700);
+            long ageMs = workers.oldestWorkMs();
+            release.complete(true);
+            assertThat(ageMs).isEqualTo(700);
         }
     }
 

@@ -91,11 +91,12 @@ public record InternalAdminGrpcHandler(
                 .execute(
                         observer,
                         caller -> CompletableFuture.completedStage(status.ping(caller)),
-                        node ->
-                                PingResponse.newBuilder()
-                                        .setNodeId(node.nodeId())
-                                        .setMetadataOffset(node.metadataOffset())
-                                        .build());
+                        PingStreamHandler::response);
+    }
+
+    @Override
+    public StreamObserver<PingRequest> streamPings(StreamObserver<PingResponse> observer) {
+        return new PingStreamHandler(status, statusCalls, observer);
     }
 
     @Override

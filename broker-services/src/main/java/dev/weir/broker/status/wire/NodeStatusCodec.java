@@ -11,6 +11,7 @@ import dev.weir.api.internal.v1.ListTimestampsRequest;
 import dev.weir.api.internal.v1.ListTimestampsResponse;
 import dev.weir.api.internal.v1.NodeStatusServiceGrpc;
 import dev.weir.api.internal.v1.PingRequest;
+import dev.weir.api.internal.v1.PingResponse;
 import dev.weir.api.internal.v1.ReportRequest;
 import dev.weir.api.internal.v1.ReportResponse;
 import dev.weir.api.v1.DirectoryDescription;
@@ -73,9 +74,14 @@ public final class NodeStatusCodec {
                 caller,
                 method,
                 PingRequest.getDefaultInstance(),
-                pong ->
-                        Optional.of(pong.getMetadataOffset())
-                                .filter(_ -> pong.getNodeId() == nodeId));
+                response -> metadataOffset(response, nodeId));
+    }
+
+    /// Returns empty if another node has responded.
+    static Optional<Long> metadataOffset(PingResponse response, int nodeId) {
+        return response.getNodeId() == nodeId
+                ? Optional.of(response.getMetadataOffset())
+                : Optional.empty();
     }
 
     /// Requests the timestamps of records in partitions that another node leads.

@@ -338,6 +338,7 @@ record GrpcRows(SecretTopicCluster cluster) {
                         "NodeStatusService/Report",
                         "NodeStatusService/ListTimestamps",
                         "NodeStatusService/Ping",
+                        "NodeStatusService/StreamPings",
                         "FormationService/DescribeFormation",
                         "QuorumRoleService/DescribeRole",
                         "QuorumRoleService/PrepareVoter",
