@@ -137,7 +137,8 @@ final class DevCommand implements Callable<Integer> {
             }
             throw e;
         }
-        var cluster = new LocalCluster(configs, List.of());
+        var cluster =
+                new LocalCluster(configs, SelfLauncher.smallFootprintOptions(System.getenv()));
         Runtime.getRuntime()
                 .addShutdownHook(
                         new Thread(() -> stop(cluster, isTemporary ? home : null), "stop"));

@@ -4,6 +4,7 @@ package dev.weir.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.config.ConfigEnvironment;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -30,8 +31,8 @@ final class SelfLauncher {
     private static final Pattern HEAP_SIZES = Pattern.compile("-Xm[sx]|HeapSize=|RAMPercentage=");
 
     /// An idle node gradually touches all of its young generation, so that starts small, and grows
-    /// by a twentieth with each collection while they take more than 1% of the time. Netty fills 2 MiB
-    /// for each arena.
+    /// by a twentieth with each collection while they take more than 1% of the time. Netty fills 2
+    /// MiB for each arena.
     private static final List<String> SMALL_FOOTPRINT =
             List.of(
                     "-Xms128m",
@@ -50,18 +51,23 @@ final class SelfLauncher {
     /// Returns the heap options for a node. Returns none if the user's JVM options already set a
     /// size, because a JVM does not start with `-Xmx` below `-Xms`.
     ///
-    /// The defaults favour a small idle node. With `WEIR_HEAP`, the memory is sized as for `weir
-    /// server`.
-    ///
-    /// @param defaultSize the size in `-Xmx` syntax, at least 192m, used unless `WEIR_HEAP` is set
+    /// @param defaultSize the size in `-Xmx` syntax, used unless `WEIR_HEAP` is set
     static List<String> heapOptions(Map<String, String> environment, String defaultSize) {
         if (HEAP_SIZES.matcher(environment.getOrDefault(JVM_OPTIONS, "")).find()) {
             return List.of();
         }
         var configured = environment.getOrDefault("WEIR_HEAP", "");
-        return configured.isEmpty()
-                ? Stream.concat(SMALL_FOOTPRINT.stream(), Stream.of("-Xmx" + defaultSize)).toList()
-                : List.of("-Xms" + configured, "-Xmx" + configured);
+        var size = configured.isEmpty() ? defaultSize : configured;
+        return List.of("-Xms" + size, "-Xmx" + size);
+    }
+
+    /// Returns the options that follow [#heapOptions] for a node that is mostly idle. Returns none
+    /// if the user has set a heap size.
+    static List<String> smallFootprintOptions(Map<String, String> environment) {
+        boolean isSized =
+                !environment.getOrDefault("WEIR_HEAP", "").isEmpty()
+                        || HEAP_SIZES.matcher(environment.getOrDefault(JVM_OPTIONS, "")).find();
+        return isSized ? List.of() : SMALL_FOOTPRINT;
     }
 
     /// Returns a builder for a `weir` process. The process id will be that of the JVM, because no

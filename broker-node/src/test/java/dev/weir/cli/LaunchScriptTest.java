@@ -218,9 +218,11 @@ class LaunchScriptTest {
 
         assertThat(launch("server")).contains("-Xms512m", "-Xmx512m");
         assertThat(SelfLauncher.heapOptions(environment, "256m"))
-                .contains("-Xms128m", "-XX:NewSize=8m", "-Xmx256m");
-        assertThat(SelfLauncher.heapOptions(Map.of("WEIR_HEAP", "1g"), "256m"))
-                .containsExactly("-Xms1g", "-Xmx1g");
+                .containsExactly("-Xms256m", "-Xmx256m");
+        assertThat(SelfLauncher.smallFootprintOptions(environment)).contains("-XX:NewSize=8m");
+        assertThat(SelfLauncher.smallFootprintOptions(Map.of("WEIR_HEAP", "64m"))).isEmpty();
+        assertThat(SelfLauncher.smallFootprintOptions(Map.of("WEIR_JVM_OPTS", "-Xmx64m")))
+                .isEmpty();
     }
 
     /// The AOT caches are valid only for the jar path with which they were created.

@@ -8,15 +8,18 @@ import dev.weir.mailbox.OutputCork;
 import dev.weir.mailbox.TurnBatch;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
+
 import io.grpc.stub.CallStreamObserver;
+
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// One end of a bidirectional replication stream between two nodes, used on both the leader and the
 /// follower. It sends and receives frames, applies backpressure, and detects an unresponsive peer.
@@ -39,7 +42,7 @@ final class ReplicationStream implements FrameOutbox.Owner {
     static final int TICK_MS = 400;
 
     /// A stream is silent after this many ticks without data. A healthy leader sends at least every
-/// second tick; see [KeepalivePolicy].
+    /// second tick; see [KeepalivePolicy].
     static final int SILENT_TICKS = 3;
 
     /// The number of ticks without data after which a handshake is abandoned.
@@ -65,7 +68,8 @@ final class ReplicationStream implements FrameOutbox.Owner {
     private final LinkContext context;
     private final CallStreamObserver<ReplicationFrame> call;
     private final Role linkRole;
-    private final FrameOutbox outbox; private final KeepalivePolicy keepalives;
+    private final FrameOutbox outbox;
+    private final KeepalivePolicy keepalives;
     private final TransferProgress progress;
     private final Set<TopicIdPartition> partitions = ConcurrentHashMap.newKeySet();
     private final SessionRetryLimiter retries = new SessionRetryLimiter();
@@ -107,7 +111,8 @@ final class ReplicationStream implements FrameOutbox.Owner {
         this.peer = peer;
         this.context = context;
         this.call = call;
-        this.linkRole = linkRole; this.keepalives = new KeepalivePolicy(linkRole.isFollower());
+        this.linkRole = linkRole;
+        this.keepalives = new KeepalivePolicy(linkRole.isFollower());
         this.outbox = new FrameOutbox(call, this, context.meters());
         this.progress = new TransferProgress(linkRole::connection);
     }
@@ -159,7 +164,8 @@ final class ReplicationStream implements FrameOutbox.Owner {
         }
     }
 
-    private void track(TopicIdPartition partition) { keepalives.onMessage();
+    private void track(TopicIdPartition partition) {
+        keepalives.onMessage();
         // Unlike an insertion, a lookup takes no lock.
         if (!partitions.contains(partition)) {
             partitions.add(partition);
@@ -299,7 +305,9 @@ final class ReplicationStream implements FrameOutbox.Owner {
             end("the stream has been used by more than " + MAX_PARTITIONS + " partitions", null);
             return;
         }
-        if (keepalives.tick()) { outbox.tick(); }
+        if (keepalives.tick()) {
+            outbox.tick();
+        }
         if (outbox.isWritable()) {
             context.waiters(peer).resumeAll();
         }

@@ -17,15 +17,17 @@ import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests replication, truncation, retention and compaction with real partitions and logs in an
 /// [InMemoryReplicaCluster].
@@ -60,9 +62,10 @@ class PartitionReplicationTest {
 
         assertThat(cluster.node(3).records()).containsExactly("one");
         assertThat(cluster.leader().outcomes).isEmpty();
-        assertThat(cluster.leader().partition.isQuiescent()).isFalse(); assertThat(cluster.node(3).partition.isQuiescent()).isFalse();
+        assertThat(cluster.leader().partition.isQuiescent()).isFalse();
+        assertThat(cluster.node(3).partition.isQuiescent()).isFalse();
 
-cluster.node(3).flushesHeld = false;
+        cluster.node(3).flushesHeld = false;
         cluster.settle();
         assertAccepted(cluster.leader(), "a");
         assertThat(cluster.node(2).records()).containsExactly("one");
@@ -154,7 +157,8 @@ cluster.node(3).flushesHeld = false;
 
         cluster.advanceTime(20_000);
 
-        assertThat(cluster.delivered).isEmpty(); assertThat(cluster.nodes.values()).allMatch(node -> node.partition.isQuiescent());
+        assertThat(cluster.delivered).isEmpty();
+        assertThat(cluster.nodes.values()).allMatch(node -> node.partition.isQuiescent());
         assertThat(cluster.isr).containsExactlyInAnyOrder(1, 2, 3);
     }
 

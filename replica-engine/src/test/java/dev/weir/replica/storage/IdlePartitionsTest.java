@@ -2,6 +2,7 @@
 package dev.weir.replica.storage;
 
 import static dev.weir.testkit.Await.await;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.TopicIdPartition;
@@ -28,6 +29,12 @@ import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.TestBatches;
+
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -41,10 +48,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests that idle partitions cause no work, and that everything periodic still happens for them.
 class IdlePartitionsTest {
@@ -143,19 +146,26 @@ class IdlePartitionsTest {
                 .isEqualTo(4 * partitions.getFirst().openLogBytes());
     }
 
-    @Test void waitingConsumerDoesNotKeepAPartitionActive() {
-var partition = createIdle(1, LogConfig.DEFAULT);
-var outcomes = new ArrayList<FetchOutcome>();
-partition.fetch(new FetchParams(1, 1 << 20, OptionalInt.empty(), true, IsolationLevel.READ_COMMITTED), outcomes::add);
-threads.advance(MINUTE_MS);
-assertThat(directory.partitions().active()).isEmpty();
-assertThat(outcomes).isEmpty();
+    @Test
+    void waitingConsumerDoesNotKeepAPartitionActive() {
+        var partition = createIdle(1, LogConfig.DEFAULT);
+        var outcomes = new ArrayList<FetchOutcome>();
+        partition.fetch(
+                new FetchParams(
+                        1, 1 << 20, OptionalInt.empty(), true, IsolationLevel.READ_COMMITTED),
+                outcomes::add);
+        threads.advance(MINUTE_MS);
+        assertThat(directory.partitions().active()).isEmpty();
+        assertThat(outcomes).isEmpty();
 
-produce(partition);
+        produce(partition);
 
-assertThat(outcomes).singleElement().isInstanceOfSatisfying(FetchOutcome.Data.class, data -> data.slice().release()); }
+        assertThat(outcomes)
+                .singleElement()
+                .isInstanceOfSatisfying(FetchOutcome.Data.class, data -> data.slice().release());
+    }
 
-@Test
+    @Test
     void retentionDeletesTheActiveSegmentOfAnIdlePartition() {
         var log = createIdle(1, config(150_000, CompactionConfig.OFF)).log();
         threads.advance(2 * MINUTE_MS);
