@@ -63,12 +63,12 @@ class CompactionBacklogTest {
                 var transactions = client.transactions("writer")) {
             createTable(client);
 
-            var partition = partitionDirectory(node, client.admin().describeTopic("table").id());
+            var topicId = client.admin().describeTopic("table").id();
             // The transaction holds compaction back until the segment is corrupt.
             transactions.run(
                     transaction -> {
                         fillThreeSegments(transaction);
-                        flipBitInFirstSegment(partition);
+                        flipBitInFirstSegment(partitionDirectory(node, topicId));
                     });
             assertThat(health(client)).doesNotContain(FINDING);
 
@@ -82,7 +82,7 @@ class CompactionBacklogTest {
                                     text -> text.contains(FINDING));
             assertThat(health).contains("does not keep up in table-0");
 
-            flipBitInFirstSegment(partition);
+            flipBitInFirstSegment(partitionDirectory(node, topicId));
 
             await("the end of the finding").until(() -> !health(client).contains(FINDING));
             await("compaction").until(() -> backlogBytes(node) == 0);
