@@ -76,7 +76,10 @@ public final class LogDirectory implements AutoCloseable {
     /// The number of open logs at which flushes start to be batched; see [#groupFlush].
     static final int GROUP_FLUSH_MIN_LOGS = 100;
 
-    private final FailStopDisk failStop;
+    /// The descriptors that journaled segments leave for other files, unless that is more than half.
+private static final int UNJOURNALED_FILES = 1_024;
+
+private final FailStopDisk failStop;
     private final PooledDisk disk;
     private final Path path;
     private final UUID directoryId;
@@ -94,6 +97,9 @@ public final class LogDirectory implements AutoCloseable {
 
     /// The file system handle for [#groupFlush], opened once there are many logs.
     private volatile Optional<Disk.Volume> volume = Optional.empty();
+
+/// Set by a group flush that finds the volume busy, and cleared by a later checkpoint.
+private volatile boolean isVolumeBusy;
 
     private final ReentrantLock lock = new ReentrantLock();
 
@@ -153,7 +159,7 @@ public final class LogDirectory implements AutoCloseable {
                         disk,
                         path,
                         config.journal(),
-                        Math.ceilDiv(config.maxOpenFiles(), 2),
+                        Math.max(Math.ceilDiv(config.maxOpenFiles(), 2), config.maxOpenFiles() - UNJOURNALED_FILES),
                         nonces);
     }
 
@@ -715,7 +721,7 @@ public final class LogDirectory implements AutoCloseable {
     ///
     /// @param logs must include every log that [is not checkpointed][PartitionLog#isCheckpointed]
     public void checkpoint(List<PartitionLog> logs) {
-        disk.closeUnused();
+        isVolumeBusy = isVolumeBusy && volume.orElseThrow().isBusy(); disk.closeUnused();
         context.mmapBudget().dropUnused();
         var unflushed = firstRecoveryPoints(logs);
         flushEpochs(unflushed);
@@ -768,7 +774,7 @@ public final class LogDirectory implements AutoCloseable {
     /// A log's first flush does not wait for its epoch history. Below the recovery point, recovery
     /// needs that history to recognize a corrupt leader epoch, which no batch checksum covers.
     private void flushEpochs(Set<TopicIdPartition> partitions) {
-        if (partitions.size() >= PooledDisk.MIN_SHARING_TASKS && volume.isPresent()) {
+        if (partitions.size() >= PooledDisk.MIN_SHARING_TASKS && volume.isPresent() && !volume.orElseThrow().isBusy()) {
             volume.orElseThrow().flush();
         } else {
             partitions.forEach(partition -> files(partition).flushEpochs());
@@ -832,13 +838,15 @@ public final class LogDirectory implements AutoCloseable {
         return volume.isPresent();
     }
 
-    /// Flushes several logs with a few calls to the file system, instead of calling
+    /// Returns whether logs should flush their own files for now; see [Disk.Volume#isBusy].
+boolean isVolumeBusy() { return isVolumeBusy; }
+
+/// Flushes several logs with a few calls to the file system, instead of calling
     /// [FlushTicket#run] on each ticket. [FlushTicket#canGroupFlush] must be true for all of them,
     /// and [PartitionLog#complete] reports their results.
     ///
-    /// Blocks until the whole file system is flushed, including data that other processes have
-    /// written.
-    public void groupFlush(List<FlushTicket> tickets) {
+    /// Blocks until the whole file system is flushed, including data that other processes have written. If there is much of that, the logs flush their own files instead.
+    public void groupFlush(List<FlushTicket> tickets) { if (volume.orElseThrow().isBusy()) { isVolumeBusy = true; tickets.forEach(FlushTicket::run); return; }
         LogFlush.runAsGroup(
                 tickets.stream().map(LogFlush.class::cast).toList(), disk, volume.orElseThrow());
     }

@@ -27,7 +27,7 @@ final class LogFlush implements FlushTicket {
     private final PartitionFiles files;
     private final LogMetadataFileWriter stateFiles;
     private final CompactionCheckpoint compactionFile;
-    private final boolean isCoveredByVolume;
+    private final boolean mayUseVolume;
     private boolean completed;
     private @Nullable LogException error;
     // A missing error does not mean success: an unexpected exception can leave none.
@@ -37,16 +37,16 @@ final class LogFlush implements FlushTicket {
     // Written last, to publish the fields above.
     private volatile boolean hasRun;
 
-    /// @param isCoveredByVolume whether the directory's [Disk.Volume] reports the errors of all
-    ///   writes to this log
+    /// @param mayUseVolume whether the directory's [Disk.Volume] reports the errors of all
+    ///   writes to this log, and is not busy
     LogFlush(
             Scope scope,
             PartitionFiles files,
             LogMetadataFileWriter stateFiles,
             CompactionCheckpoint compactionFile,
-            boolean isCoveredByVolume) {
+            boolean mayUseVolume) {
         this.scope = scope;
-        this.isCoveredByVolume = isCoveredByVolume;
+        this.mayUseVolume = mayUseVolume;
         this.files = files;
         this.stateFiles = stateFiles;
         this.compactionFile = compactionFile;
@@ -78,7 +78,7 @@ final class LogFlush implements FlushTicket {
     /// After a restart or a leader change, a flush syncs several files for only a few bytes.
     @Override
     public boolean canGroupFlush() {
-        return isCoveredByVolume
+        return mayUseVolume
                 && (isUnordered()
                         || scope.parts().stream().mapToLong(SegmentFlush::unflushedBytes).sum()
                                 <= MAX_GROUPED_BYTES);

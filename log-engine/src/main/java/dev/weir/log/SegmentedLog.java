@@ -584,7 +584,7 @@ final class SegmentedLog {
             // Otherwise the next start could not tell this log from one that has lost the file.
             compactionFile.requestFile();
         }
-        var flush = new LogFlush(scope, files, stateFiles, compactionFile, isCoveredByVolume);
+        var flush = new LogFlush(scope, files, stateFiles, compactionFile, isCoveredByVolume && !directory.isVolumeBusy());
         flushInFlight = flush;
         return Optional.of(flush);
     }

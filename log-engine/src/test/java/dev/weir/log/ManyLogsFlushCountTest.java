@@ -114,6 +114,18 @@ class ManyLogsFlushCountTest {
     }
 
     @Test
+void logsFlushTheirOwnFilesWhileFileSystemIsBusy() {
+disk.setVolumeBusy(true);
+assertThat(flushesOf(() -> appendAsGroup(1))).isEqualTo(4 * LOGS);
+append(1, 2, tickets -> assertThat(tickets).noneMatch(FlushTicket::canGroupFlush).allSatisfy(FlushTicket::run));
+
+disk.setVolumeBusy(false);
+directory.checkpoint();
+
+append(1, 3, tickets -> assertThat(tickets).allMatch(FlushTicket::canGroupFlush).allSatisfy(FlushTicket::run));
+}
+
+@Test
     void failedSharedFlushAcknowledgesNothing() {
         appendAsGroup(1);
         disk.inject(

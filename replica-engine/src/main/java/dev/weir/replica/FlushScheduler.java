@@ -45,7 +45,7 @@ public final class FlushScheduler {
 
     /// The maximum number of logs in a group flush. Their acknowledgements all wait for the whole
     /// group.
-    private static final int MAX_GROUP_SIZE = 1_000;
+    private static final int MAX_GROUP_SIZE = 256;
 
     private final Executor executor;
     private final Consumer<Runnable> timer;

@@ -217,6 +217,8 @@ public final class FailStopDisk implements Disk {
             mutate(directory, "flush", volume::flush);
         }
 
+@Override public boolean isBusy() { return volume.isBusy(); }
+
         @Override
         public void close() {
             volume.close();

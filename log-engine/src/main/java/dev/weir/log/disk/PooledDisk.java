@@ -136,7 +136,7 @@ public final class PooledDisk extends ForwardingDisk {
     @Override
     public void runSharingFlushes(List<? extends Runnable> tasks) {
         var volume = pool.sharedVolume();
-        if (volume == null || tasks.size() < MIN_SHARING_TASKS) {
+        if (volume == null || tasks.size() < MIN_SHARING_TASKS || volume.isBusy()) {
             tasks.forEach(Runnable::run);
         } else {
             FlushGroup.run(volume, tasks);
@@ -158,6 +158,8 @@ public final class PooledDisk extends ForwardingDisk {
             volume.flush();
             pool.onFlushed(covered);
         }
+
+@Override public boolean isBusy() { return volume.isBusy(); }
 
         @Override
         public void close() {

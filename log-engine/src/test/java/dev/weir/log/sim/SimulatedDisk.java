@@ -28,6 +28,8 @@ import java.util.function.Predicate;
 /// Thread-safe: all calls are serialized. Deterministic if all calls come from one thread.
 public final class SimulatedDisk implements Disk {
 
+private volatile boolean isVolumeBusy;
+
     /// The number of open files, updated by [SimulatedFile]. Guarded by `this`.
     int openFiles;
 
@@ -251,6 +253,8 @@ public final class SimulatedDisk implements Disk {
 
                     @Override
                     public void close() {}
+
+@Override public boolean isBusy() { return isVolumeBusy; }
                 });
     }
 
@@ -357,4 +361,7 @@ public final class SimulatedDisk implements Disk {
         }
         return at;
     }
+
+/// Sets the result of [Volume#isBusy].
+public void setVolumeBusy(boolean isBusy) { isVolumeBusy = isBusy; }
 }
