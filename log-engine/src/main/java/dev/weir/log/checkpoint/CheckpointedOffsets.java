@@ -4,8 +4,10 @@ package dev.weir.log.checkpoint;
 import dev.weir.common.TopicIdPartition;
 
 import java.nio.ByteBuffer;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -21,6 +23,9 @@ public final class CheckpointedOffsets {
     /// The partitions in the order of the payload.
     private List<TopicIdPartition> partitions;
 
+    /// The index of each partition in that list.
+    private final Map<TopicIdPartition, Integer> indexes = new HashMap<>();
+
     private byte[] payload;
 
     /// Reads the file, which counts as empty if it is missing or corrupt. Blocks on disk I/O.
@@ -29,11 +34,17 @@ public final class CheckpointedOffsets {
         this.file = file;
         this.partitions = List.copyOf(stored.keySet());
         this.payload = OffsetCheckpoint.encode(stored);
+        buildIndexes();
+    }
+
+    private void buildIndexes() {
+        indexes.clear();
+        partitions.forEach(partition -> indexes.put(partition, indexes.size()));
     }
 
     /// Returns the offset of a partition, or 0 if it has none.
     public long get(TopicIdPartition partition) {
-        return offsetAt(Collections.binarySearch(partitions, partition));
+        return offsetAt(indexes.getOrDefault(partition, -1));
     }
 
     private long offsetAt(int index) {
@@ -57,15 +68,13 @@ public final class CheckpointedOffsets {
     public void update(Map<TopicIdPartition, Long> changes) {
         byte[] next = null;
         for (var change : changes.entrySet()) {
-            int index = Collections.binarySearch(partitions, change.getKey());
+            int index = indexes.getOrDefault(change.getKey(), -1);
             long offset = change.getValue();
             if (offset == offsetAt(index)) {
                 continue;
             }
             if (index < 0 || offset == 0) {
-                var merged = toMap();
-                merged.putAll(changes);
-                replace(merged);
+                addOrRemove(changes);
                 return;
             }
             if (next == null) {
@@ -80,13 +89,31 @@ public final class CheckpointedOffsets {
 
     /// Like [#update], but also removes the partitions that are not in `offsets`.
     public void replace(Map<TopicIdPartition, Long> offsets) {
-        var sorted = new TreeMap<>(offsets);
-        sorted.values().removeIf(offset -> offset == 0);
-        byte[] next = OffsetCheckpoint.encode(sorted);
-        if (!Arrays.equals(next, payload)) {
-            write(next);
-            partitions = List.copyOf(sorted.keySet());
+        var changes = new HashMap<>(offsets);
+        partitions.forEach(partition -> changes.putIfAbsent(partition, 0L));
+        update(changes);
+    }
+
+    private void addOrRemove(Map<TopicIdPartition, Long> changes) {
+        // Sorting takes about linear time, because only the added partitions are out of order.
+        var all = new ArrayList<>(partitions);
+        changes.forEach(
+                (partition, offset) -> {
+                    if (offset != 0 && !indexes.containsKey(partition)) {
+                        all.add(partition);
+                    }
+                });
+        Collections.sort(all);
+        var sorted = LinkedHashMap.<TopicIdPartition, Long>newLinkedHashMap(all.size());
+        for (var partition : all) {
+            long offset = changes.getOrDefault(partition, get(partition));
+            if (offset != 0) {
+                sorted.put(partition, offset);
+            }
         }
+        write(OffsetCheckpoint.encode(sorted));
+        partitions = List.copyOf(sorted.keySet());
+        buildIndexes();
     }
 
     private void write(byte[] next) {

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -101,7 +102,7 @@ public final class OffsetCheckpoint {
         return Integer.BYTES + (index + 1) * ENTRY_BYTES - Long.BYTES;
     }
 
-    static byte[] encode(SortedMap<TopicIdPartition, Long> sorted) {
+    static byte[] encode(SequencedMap<TopicIdPartition, Long> sorted) {
         var payload = ByteBuffer.allocate(Integer.BYTES + sorted.size() * ENTRY_BYTES);
         payload.putInt(sorted.size());
         sorted.forEach(

@@ -416,7 +416,12 @@ public final class LocalPartition implements Partition {
 
     @Override
     public Optional<PartitionStatus.Fault> fault() {
-        var fault = status().fault();
+        // It is polled for every active partition, so the common case builds no status.
+        boolean isHealthy =
+                offlineReason(processor.view()).isEmpty()
+                        && !processor.isOutOfSpace()
+                        && !log.scrub().isCorrupt();
+        var fault = isHealthy ? Optional.<PartitionStatus.Fault>empty() : status().fault();
         return isRefilling && !fault.equals(Optional.of(PartitionStatus.Fault.OFFLINE))
                 ? Optional.of(PartitionStatus.Fault.REFILLING)
                 : fault;

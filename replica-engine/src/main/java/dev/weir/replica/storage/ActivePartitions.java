@@ -36,6 +36,10 @@ final class ActivePartitions {
     private final Set<Activity> active =
             new ConcurrentSkipListSet<>(Comparator.comparingLong(each -> each.sequence));
 
+    /// Includes all that want ticks. Usually these are few, even if thousands are being written.
+    private final Set<Activity> ticking =
+            new ConcurrentSkipListSet<>(Comparator.comparingLong(each -> each.sequence));
+
     private final AtomicLong nextSequence = new AtomicLong();
     private final AtomicLong checkpoints = new AtomicLong();
 
@@ -84,6 +88,23 @@ final class ActivePartitions {
         var partitions = new ArrayList<LocalPartition>();
         for (var each : active) {
             if (condition.test(each.partition) && isRegistered.test(each.partition)) {
+                partitions.add(each.partition);
+            }
+        }
+        return partitions;
+    }
+
+    /// Returns the partitions that [want ticks][LocalPartition#wantsTicks]. Must be called by one
+    /// thread.
+    List<LocalPartition> wantingTicks() {
+        var partitions = new ArrayList<LocalPartition>();
+        for (var each : List.copyOf(ticking)) {
+            if (!each.partition.wantsTicks() || !all.containsKey(each.partition)) {
+                ticking.remove(each);
+                each.isTicking = false;
+                // A turn may have ended since the check.
+                each.startTicksIfWanted();
+            } else if (isRegistered.test(each.partition)) {
                 partitions.add(each.partition);
             }
         }
@@ -146,6 +167,7 @@ final class ActivePartitions {
         final AtomicInteger quietCheckpoints = new AtomicInteger(IDLE);
 
         volatile long idleSinceCheckpoint;
+        volatile boolean isTicking;
 
         /// The wall-clock time at which the idle partition needs a cleanup.
         long cleanupMs = Long.MAX_VALUE;
@@ -155,8 +177,16 @@ final class ActivePartitions {
             this.sequence = sequence;
         }
 
-        /// For a busy partition, this is a single read.
+        void startTicksIfWanted() {
+            if (!isTicking && partition.wantsTicks() && all.containsKey(partition)) {
+                isTicking = true;
+                ticking.add(this);
+            }
+        }
+
+        /// For a busy partition, this only reads two fields.
         void activate() {
+            startTicksIfWanted();
             if (quietCheckpoints.get() != 0 && quietCheckpoints.getAndSet(0) == IDLE) {
                 synchronized (this) {
                     idleSinceCheckpoint = Long.MAX_VALUE;

@@ -34,7 +34,7 @@ final class PartitionMaintenance {
         if (!tickPacer.isDue(context.clocks().monotonicMs())) {
             return;
         }
-        var due = active.matching(LocalPartition::wantsTicks);
+        var due = active.wantingTicks();
         if (!due.isEmpty()) {
             tickPacer.onQueued();
             // One task serves all partitions, so that their messages share frames.

@@ -10,6 +10,7 @@ import dev.weir.log.LogConfig;
 import dev.weir.log.LogDirectoryConfig;
 import dev.weir.log.RetentionPolicy;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
+import dev.weir.log.checkpoint.ShutdownStateMarker;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
@@ -22,6 +23,7 @@ import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.TestBatches;
+import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -145,6 +147,26 @@ class ManyPartitionsTest {
                     .contains(PartitionStatus.Fault.LOST);
             await("the background open")
                     .until(() -> partition(directory, PARTITIONS - 2).fault().isPresent());
+        }
+    }
+
+    @Test
+    void shutdownAfterCrashIsNotCleanWhileLogsAreUnopened() throws IOException {
+        var marker = path().resolve(ShutdownStateMarker.FILE);
+        byte[] running;
+        try (var _ = open(1)) {
+            running = Files.readAllBytes(marker);
+        }
+        Files.write(marker, running);
+        for (int p = 0; p < PARTITIONS; p++) {
+            Files.createDirectory(path().resolve(TOPIC + "-" + p));
+        }
+
+        open(2).close();
+
+        try (var directory = open(3)) {
+            assertThat(directory.startupState().lastShutdown())
+                    .isEqualTo(LastShutdown.PROCESS_CRASH);
         }
     }
 
