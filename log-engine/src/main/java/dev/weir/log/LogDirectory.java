@@ -76,10 +76,14 @@ public final class LogDirectory implements AutoCloseable {
     /// The number of open logs at which flushes start to be batched; see [#groupFlush].
     static final int GROUP_FLUSH_MIN_LOGS = 100;
 
-    /// The descriptors that journaled segments leave for other files, unless that is more than half.
-private static final int UNJOURNALED_FILES = 1_024;
+    /// The descriptors that journaled segments leave for other files, unless that is more than
+    /// half.
+    private static final int UNJOURNALED_FILES = 1_024;
 
-private final FailStopDisk failStop;
+    /// Limits how long the writes of epoch histories delay a checkpoint.
+    private static final int MAX_EPOCH_WRITES_PER_CHECKPOINT = 128;
+
+    private final FailStopDisk failStop;
     private final PooledDisk disk;
     private final Path path;
     private final UUID directoryId;
@@ -98,8 +102,8 @@ private final FailStopDisk failStop;
     /// The file system handle for [#groupFlush], opened once there are many logs.
     private volatile Optional<Disk.Volume> volume = Optional.empty();
 
-/// Set by a group flush that finds the volume busy, and cleared by a later checkpoint.
-private volatile boolean isVolumeBusy;
+    /// Set by a group flush that finds the volume busy, and cleared by a later checkpoint.
+    private volatile boolean isVolumeBusy;
 
     private final ReentrantLock lock = new ReentrantLock();
 
@@ -159,7 +163,9 @@ private volatile boolean isVolumeBusy;
                         disk,
                         path,
                         config.journal(),
-                        Math.max(Math.ceilDiv(config.maxOpenFiles(), 2), config.maxOpenFiles() - UNJOURNALED_FILES),
+                        Math.max(
+                                Math.ceilDiv(config.maxOpenFiles(), 2),
+                                config.maxOpenFiles() - UNJOURNALED_FILES),
                         nonces);
     }
 
@@ -721,13 +727,21 @@ private volatile boolean isVolumeBusy;
     ///
     /// @param logs must include every log that [is not checkpointed][PartitionLog#isCheckpointed]
     public void checkpoint(List<PartitionLog> logs) {
-        isVolumeBusy = isVolumeBusy && volume.orElseThrow().isBusy(); disk.closeUnused();
+        isVolumeBusy = isVolumeBusy && volume.orElseThrow().isBusy();
+        disk.closeUnused();
         context.mmapBudget().dropUnused();
-        var unflushed = firstRecoveryPoints(logs);
+        disk.runSharingFlushes(
+                logs.stream()
+                        .map(PartitionLog::dueEpochWrite)
+                        .<Runnable>mapMulti(Optional::ifPresent)
+                        .limit(MAX_EPOCH_WRITES_PER_CHECKPOINT)
+                        .toList());
+        var changed = withNewRecoveryPoint(logs);
+        var unflushed = firstRecoveryPoints(changed);
         flushEpochs(unflushed);
         lock.lock();
         try {
-            var offsets = currentRecoveryPoints(logs);
+            var offsets = currentRecoveryPoints(changed);
             logs.forEach(PartitionLog::settle);
             var isFirst = isFirstRecoveryPoint();
             offsets.entrySet()
@@ -737,6 +751,12 @@ private volatile boolean isVolumeBusy;
         } finally {
             lock.unlock();
         }
+    }
+
+    private List<PartitionLog> withNewRecoveryPoint(List<PartitionLog> logs) {
+        return logs.stream()
+                .filter(log -> log.recoveryPoint() != recoveryPoint(log.partition()))
+                .toList();
     }
 
     /// Returns the partitions that are about to get their first recovery point.
@@ -774,7 +794,9 @@ private volatile boolean isVolumeBusy;
     /// A log's first flush does not wait for its epoch history. Below the recovery point, recovery
     /// needs that history to recognize a corrupt leader epoch, which no batch checksum covers.
     private void flushEpochs(Set<TopicIdPartition> partitions) {
-        if (partitions.size() >= PooledDisk.MIN_SHARING_TASKS && volume.isPresent() && !volume.orElseThrow().isBusy()) {
+        if (partitions.size() >= PooledDisk.MIN_SHARING_TASKS
+                && volume.isPresent()
+                && !volume.orElseThrow().isBusy()) {
             volume.orElseThrow().flush();
         } else {
             partitions.forEach(partition -> files(partition).flushEpochs());
@@ -839,14 +861,22 @@ private volatile boolean isVolumeBusy;
     }
 
     /// Returns whether logs should flush their own files for now; see [Disk.Volume#isBusy].
-boolean isVolumeBusy() { return isVolumeBusy; }
+    boolean isVolumeBusy() {
+        return isVolumeBusy;
+    }
 
-/// Flushes several logs with a few calls to the file system, instead of calling
+    /// Flushes several logs with a few calls to the file system, instead of calling
     /// [FlushTicket#run] on each ticket. [FlushTicket#canGroupFlush] must be true for all of them,
     /// and [PartitionLog#complete] reports their results.
     ///
-    /// Blocks until the whole file system is flushed, including data that other processes have written. If there is much of that, the logs flush their own files instead.
-    public void groupFlush(List<FlushTicket> tickets) { if (volume.orElseThrow().isBusy()) { isVolumeBusy = true; tickets.forEach(FlushTicket::run); return; }
+    /// Blocks until the whole file system is flushed, including data that other processes have
+    /// written. If there is much of that, the logs flush their own files instead.
+    public void groupFlush(List<FlushTicket> tickets) {
+        if (volume.orElseThrow().isBusy()) {
+            isVolumeBusy = true;
+            tickets.forEach(FlushTicket::run);
+            return;
+        }
         LogFlush.runAsGroup(
                 tickets.stream().map(LogFlush.class::cast).toList(), disk, volume.orElseThrow());
     }

@@ -37,8 +37,8 @@ final class LogFlush implements FlushTicket {
     // Written last, to publish the fields above.
     private volatile boolean hasRun;
 
-    /// @param mayUseVolume whether the directory's [Disk.Volume] reports the errors of all
-    ///   writes to this log, and is not busy
+    /// @param mayUseVolume whether the directory's [Disk.Volume] reports the errors of all writes
+    ///   to this log, and is not busy
     LogFlush(
             Scope scope,
             PartitionFiles files,

@@ -98,9 +98,6 @@ final class SegmentedLog {
 
     private @Nullable LogFlush flushInFlight;
 
-    /// The epoch history that the last flush of the log's own files has written.
-    private LeaderEpochHistory flushedEpochs;
-
     /// The segment of the last flush if that went to the journal. It is set before the durable end
     /// offset rises.
     private volatile @Nullable LogSegment journaledSegment;
@@ -136,7 +133,7 @@ final class SegmentedLog {
         this.endOffset = outcome.logEndOffset();
         this.durableEndOffset = outcome.logEndOffset();
         this.epochs = outcome.epochs();
-        this.flushedEpochs = epochs;
+
         this.producers = opening.producers().states();
         this.unverifiedBatch = opening.producers().unverified();
         this.accounting = new ProducerStateAccounting(start, recentProducers);
@@ -192,8 +189,21 @@ final class SegmentedLog {
         return durableEndOffset;
     }
 
-    /// Returns the exclusive end of the records that are durable without the journal. Thread-safe.
+    /// Returns the exclusive end of the records that are durable without the journal, and whose
+    /// epochs are in the history's file. Thread-safe.
     long recoveryPoint() {
+        return Math.min(flushedEndOffset(), stateFiles.storedEpochsEndOffset());
+    }
+
+    /// Returns the task that stores the epoch history, if the recovery point waits for it.
+    /// Thread-safe.
+    Optional<Runnable> dueEpochWrite() {
+        return stateFiles.storedEpochsEndOffset() < flushedEndOffset()
+                ? Optional.of(stateFiles::tryStoreJournaledEpochs)
+                : Optional.empty();
+    }
+
+    private long flushedEndOffset() {
         long durableEnd = durableEndOffset;
         var journaled = journaledSegment;
         return journaled == null ? durableEnd : Math.min(durableEnd, journaled.flushedEndOffset());
@@ -549,7 +559,6 @@ final class SegmentedLog {
     boolean canJournalFlush() {
         return segments.last().filter(LogSegment::canJournalFlush).isPresent()
                 && pendingSnapshots.isEmpty()
-                && epochs.equals(flushedEpochs)
                 && !stateFiles.hasUnstoredAbortedChunks()
                 && !compactionFile.hasUnstoredOffsets();
     }
@@ -584,7 +593,13 @@ final class SegmentedLog {
             // Otherwise the next start could not tell this log from one that has lost the file.
             compactionFile.requestFile();
         }
-        var flush = new LogFlush(scope, files, stateFiles, compactionFile, isCoveredByVolume && !directory.isVolumeBusy());
+        var flush =
+                new LogFlush(
+                        scope,
+                        files,
+                        stateFiles,
+                        compactionFile,
+                        isCoveredByVolume && !directory.isVolumeBusy());
         flushInFlight = flush;
         return Optional.of(flush);
     }
@@ -619,6 +634,7 @@ final class SegmentedLog {
             var part = flush.scope().parts().getFirst();
             part.segment().onJournaled(part);
             journaledSegment = part.segment();
+            stateFiles.onJournaled(generation, flush.scope().epochs(), durableEndOffset);
         } else {
             onFilesFlushed(flush.scope());
         }
@@ -633,7 +649,7 @@ final class SegmentedLog {
                 pendingSnapshots.stream()
                         .filter(snapshot -> !scope.snapshots().contains(snapshot))
                         .toList();
-        flushedEpochs = scope.epochs();
+
         journaledSegment = null;
     }
 
@@ -893,6 +909,7 @@ final class SegmentedLog {
     /// @throws LogException if the flush fails
     void flushForClose() {
         if (endOffset == start.offset() || isSmallAndDurable()) {
+            stateFiles.tryStoreJournaledEpochs();
             return;
         }
         sealActiveSegment();
@@ -928,6 +945,7 @@ final class SegmentedLog {
     /// journal, which cannot flush a released segment.
     void closeWithoutFlush() {
         lifecycle.markClosed();
+        stateFiles.close();
         producers.detach();
         try {
             segments.all().forEach(LogSegment::flushJournaled);
@@ -947,9 +965,11 @@ final class SegmentedLog {
     void restore(List<LogSegment> lost) {
         var failures = new ArrayList<LogException>();
         try {
-            directory.raiseRecoveryPoint(partition, durableEndOffset);
+            directory.raiseRecoveryPoint(
+                    partition, Math.min(durableEndOffset, stateFiles.storedEpochsEndOffset()));
             files.create();
             files.writeEpochs(epochs);
+            directory.raiseRecoveryPoint(partition, durableEndOffset);
             files.writeProducerSnapshot(start.offset(), start.producerSnapshot());
             files.writeLogStart(start.offset());
             files.syncEntries(true);

@@ -165,13 +165,11 @@ class JournalTest {
     }
 
     @Test
-    void largeAppendAndNewEpochFlushTheLogsOwnFiles() {
+    void largeAppendFlushesTheLogsOwnFilesButNewEpochDoesNot() {
         startWithFrames(1);
         var log = logs.getFirst();
 
         log.append(LogFixture.batch("x".repeat(CHUNK_BYTES / 2), 1), 0, 0);
-        assertThat(flush(logs)).isOne();
-        log.append(LogFixture.batch("value", 1), 1, 0);
         assertThat(flush(logs)).isOne();
         log.append(LogFixture.batch("value", 1), 1, 0);
         assertThat(flush(logs)).isZero();
@@ -659,7 +657,7 @@ class JournalTest {
     @Test
     void directoryHasANewerFormatAndWarnsToolsOnlyWhileItHasAJournal() {
         startWithFrames(1);
-        assertThat(identityText()).startsWith("version=2\n");
+        assertThat(identityText()).startsWith("version=3\n");
         assertThat(journalsThatToolsReport()).containsExactly(PATH);
 
         logs.getFirst().close();

@@ -101,6 +101,44 @@ class ManyLogsFlushCountTest {
     }
 
     @Test
+    void newEpochInJournalSurvivesPowerLossAtEveryStep() {
+        appendAsGroup(1);
+        var crashes = new ArrayList<SimulatedDisk>();
+        // The epochs differ in one bit, so recovery would "repair" the batch by an outdated
+        // history.
+        append(1, 3, tickets -> assertThat(directory.journalFlush(tickets)).isEmpty());
+        directory.checkpoint();
+        crashes.add(disk.crashed(CrashPolicy.none()));
+        directory.journal().release();
+        assertThat(logs.getFirst().recoveryPoint()).isEqualTo(1);
+        crashes.add(disk.crashed(CrashPolicy.none()));
+
+        directory.checkpoint();
+
+        assertThat(logs.getFirst().isCheckpointed()).isTrue();
+        crashes.add(disk.crashed(CrashPolicy.none()));
+        for (var crashed : crashes) {
+            assertThat(open(fixture.on(crashed).open(), 1).getFirst().epochs())
+                    .isEqualTo(logs.getFirst().epochs());
+        }
+    }
+
+    @Test
+    void epochsOfDeletedLogAreNotWrittenForItsSuccessor() {
+        appendAsGroup(1);
+        append(1, 3, directory::journalFlush);
+        directory.journal().release();
+        var write = logs.getFirst().dueEpochWrite().orElseThrow();
+        var partition = logs.getFirst().partition();
+        directory.delete(partition);
+        directory.files(partition).create();
+
+        write.run();
+
+        assertThat(directory.files(partition).readEpochs()).isEmpty();
+    }
+
+    @Test
     void restartFlushesNothingAndFirstAppendsShareFlushes() {
         appendAsGroup(1);
         appendAsGroup(1);
@@ -114,18 +152,30 @@ class ManyLogsFlushCountTest {
     }
 
     @Test
-void logsFlushTheirOwnFilesWhileFileSystemIsBusy() {
-disk.setVolumeBusy(true);
-assertThat(flushesOf(() -> appendAsGroup(1))).isEqualTo(4 * LOGS);
-append(1, 2, tickets -> assertThat(tickets).noneMatch(FlushTicket::canGroupFlush).allSatisfy(FlushTicket::run));
+    void logsFlushTheirOwnFilesWhileFileSystemIsBusy() {
+        disk.setVolumeBusy(true);
+        assertThat(flushesOf(() -> appendAsGroup(1))).isEqualTo(4 * LOGS);
+        append(
+                1,
+                2,
+                tickets ->
+                        assertThat(tickets)
+                                .noneMatch(FlushTicket::canGroupFlush)
+                                .allSatisfy(FlushTicket::run));
 
-disk.setVolumeBusy(false);
-directory.checkpoint();
+        disk.setVolumeBusy(false);
+        directory.checkpoint();
 
-append(1, 3, tickets -> assertThat(tickets).allMatch(FlushTicket::canGroupFlush).allSatisfy(FlushTicket::run));
-}
+        append(
+                1,
+                3,
+                tickets ->
+                        assertThat(tickets)
+                                .allMatch(FlushTicket::canGroupFlush)
+                                .allSatisfy(FlushTicket::run));
+    }
 
-@Test
+    @Test
     void failedSharedFlushAcknowledgesNothing() {
         appendAsGroup(1);
         disk.inject(

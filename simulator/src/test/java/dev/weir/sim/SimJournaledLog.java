@@ -33,7 +33,7 @@ import java.util.UUID;
 final class SimJournaledLog {
     private static final int KEYS = 4;
 
-    private record StoredRecord(String key, String value) {}
+    private record StoredRecord(String key, String value, int leaderEpoch) {}
 
     private final SimulationEngine engine;
     private final JournalCounters counters;
@@ -135,7 +135,8 @@ final class SimJournaledLog {
                             batch.baseOffset(),
                             new StoredRecord(
                                     new String(record.keyBytes(), UTF_8),
-                                    new String(record.valueBytes(), UTF_8)));
+                                    new String(record.valueBytes(), UTF_8),
+                                    batch.leaderEpoch()));
                 }
             }
             offset = slice.sizeBytes() == 0 ? end : slice.nextOffset();
@@ -148,14 +149,14 @@ final class SimJournaledLog {
     void append() {
         int valueBytes = engine.nextInt(30) == 0 ? 1_200 : 100;
         var value = "%d.%d".formatted(partition.partition(), ++lastValue);
+        var key = "k" + engine.nextInt(KEYS);
+        leaderEpoch += engine.nextInt(50) == 0 ? 1 : 0;
         var record =
-                new StoredRecord(
-                        "k" + engine.nextInt(KEYS),
-                        value + " ".repeat(valueBytes - value.length()));
+                new StoredRecord(key, value + " ".repeat(valueBytes - value.length()), leaderEpoch);
         var builder = new RecordBatchBuilder(Compression.NONE, 1 << 12);
         builder.tryAppend(
                 1, record.key().getBytes(UTF_8), record.value().getBytes(UTF_8), List.of());
-        leaderEpoch += engine.nextInt(50) == 0 ? 1 : 0;
+
         // An earlier append may have failed.
         records.subList((int) log().logEndOffset(), records.size()).clear();
         records.add(record);

@@ -21,7 +21,7 @@ import java.util.zip.CRC32C;
 /// The file is text with one `key=value` per line, in this order: `version`, `cluster.id`,
 /// `node.id`, `directory.id` and `crc32c` (the hexadecimal checksum of the preceding lines).
 ///
-/// While the directory has a journal, the version is 2 and `journal.id` follows `directory.id`. An
+/// While the directory has a journal, the version is 3 and `journal.id` follows `directory.id`. An
 /// earlier version of Weir then refuses the directory instead of ignoring the journal's records.
 ///
 /// @param clusterId the cluster to which the directory belongs
@@ -33,7 +33,11 @@ public record LogDirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId)
     public static final String FILE = "meta.properties";
 
     private static final String VERSION = "1";
-    private static final String VERSION_WITH_JOURNAL = "2";
+    private static final String VERSION_WITH_JOURNAL = "3";
+
+    /// Such a journal has no batches whose leader epoch is missing from their log's history.
+    private static final String VERSION_WITH_OLD_JOURNAL = "2";
+
     private static final String JOURNAL_KEY = "journal.id";
     private static final String CRC_KEY = "crc32c";
     private static final int MAX_FILE_BYTES = 4096;
@@ -187,7 +191,9 @@ public record LogDirectoryIdentity(UUID clusterId, int nodeId, UUID directoryId)
 
     private static ReadOutcome parse(Map<String, String> values) {
         var version = values.getOrDefault("version", "");
-        if (!version.equals(VERSION) && !version.equals(VERSION_WITH_JOURNAL)) {
+        if (!version.equals(VERSION)
+                && !version.equals(VERSION_WITH_OLD_JOURNAL)
+                && !version.equals(VERSION_WITH_JOURNAL)) {
             return new ReadOutcome.Corrupt(
                     "unsupported format version "
                             + version

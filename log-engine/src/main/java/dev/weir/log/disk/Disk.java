@@ -133,10 +133,13 @@ public interface Disk {
         /// Throws if any file has had a write error since this volume was opened.
         void flush();
 
-        /// Returns whether [#flush] may have to write so much that it takes seconds, for example beside a backup.
-default boolean isBusy() { return false; }
+        /// Returns whether [#flush] may have to write so much that it takes seconds, for example
+        /// beside a backup.
+        default boolean isBusy() {
+            return false;
+        }
 
-/// Closes the handle. Idempotent.
+        /// Closes the handle. Idempotent.
         @Override
         void close();
     }

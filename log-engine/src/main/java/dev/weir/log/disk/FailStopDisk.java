@@ -217,7 +217,10 @@ public final class FailStopDisk implements Disk {
             mutate(directory, "flush", volume::flush);
         }
 
-@Override public boolean isBusy() { return volume.isBusy(); }
+        @Override
+        public boolean isBusy() {
+            return volume.isBusy();
+        }
 
         @Override
         public void close() {

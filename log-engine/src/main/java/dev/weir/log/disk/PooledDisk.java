@@ -159,7 +159,10 @@ public final class PooledDisk extends ForwardingDisk {
             pool.onFlushed(covered);
         }
 
-@Override public boolean isBusy() { return volume.isBusy(); }
+        @Override
+        public boolean isBusy() {
+            return volume.isBusy();
+        }
 
         @Override
         public void close() {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.disk;
 
-import java.util.Set;
-import java.nio.file.Files;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.diskspace.DiskShortage;
@@ -16,9 +14,11 @@ import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /// Flushes a whole Linux file system with one `syncfs` call, which is cheaper than an fsync of each
@@ -31,15 +31,15 @@ final class SyncfsVolume implements Disk.Volume {
     private static final Pattern VERSION = Pattern.compile("(\\d+)\\.(\\d+).*");
 
     /// The file systems whose `syncfs` is known to flush every file and to report its errors. FUSE,
-/// network and overlay file systems may do neither.
-private static final Set<String> FILE_SYSTEMS = Set.of("ext4", "xfs", "btrfs", "tmpfs");
+    /// network and overlay file systems may do neither.
+    private static final Set<String> FILE_SYSTEMS = Set.of("ext4", "xfs", "btrfs", "tmpfs");
 
-private static final Pattern UNWRITTEN = Pattern.compile("\n(?:Dirty|Writeback): +(\\d+) kB");
+    private static final Pattern UNWRITTEN = Pattern.compile("\n(?:Dirty|Writeback): +(\\d+) kB");
 
-/// About two seconds of a small cloud volume's throughput.
-private static final long BUSY_BYTES = 256L << 20;
+    /// About two seconds of a small cloud volume's throughput.
+    private static final long BUSY_BYTES = 256L << 20;
 
-/// The error numbers of a shortage on Linux.
+    /// The error numbers of a shortage on Linux.
     private static final int ENOSPC = 28;
 
     private static final int EDQUOT = 122;
@@ -89,7 +89,8 @@ private static final long BUSY_BYTES = 256L << 20;
 
     static Optional<Disk.Volume> open(Path directory) {
         if (!syncfsReportsErrors(
-                System.getProperty("os.name", ""), System.getProperty("os.version", "")) || !isSupportedFileSystem(directory)) {
+                        System.getProperty("os.name", ""), System.getProperty("os.version", ""))
+                || !isSupportedFileSystem(directory)) {
             return Optional.empty();
         }
         FileChannel channel;
@@ -113,23 +114,33 @@ private static final long BUSY_BYTES = 256L << 20;
     }
 
     private static boolean isSupportedFileSystem(Path directory) {
-try { return FILE_SYSTEMS.contains(Files.getFileStore(directory).type()); } catch (IOException _) { return false; }
-}
+        try {
+            return FILE_SYSTEMS.contains(Files.getFileStore(directory).type());
+        } catch (IOException _) {
+            return false;
+        }
+    }
 
-/// Counts the unwritten data of all file systems, because only root can read that of one.
-@Override
-public boolean isBusy() {
-try { return unwrittenBytes(Files.readString(Path.of("/proc/meminfo"))) > BUSY_BYTES;
-} catch (IOException _) {
-// A sandbox may hide the file. A slow flush is better than never sharing one.
-return false; }
-}
+    /// Counts the unwritten data of all file systems, because only root can read that of one.
+    @Override
+    public boolean isBusy() {
+        try {
+            return unwrittenBytes(Files.readString(Path.of("/proc/meminfo"))) > BUSY_BYTES;
+        } catch (IOException _) {
+            // A sandbox may hide the file. A slow flush is better than never sharing one.
+            return false;
+        }
+    }
 
-static long unwrittenBytes(String meminfo) {
-return UNWRITTEN.matcher(meminfo).results().mapToLong(line -> Long.parseLong(line.group(1)) << 10).sum();
-}
+    static long unwrittenBytes(String meminfo) {
+        return UNWRITTEN
+                .matcher(meminfo)
+                .results()
+                .mapToLong(line -> Long.parseLong(line.group(1)) << 10)
+                .sum();
+    }
 
-static boolean syncfsReportsErrors(String system, String version) {
+    static boolean syncfsReportsErrors(String system, String version) {
         var parts = VERSION.matcher(version);
         if (!system.equals("Linux") || !parts.matches()) {
             return false;

@@ -59,6 +59,17 @@ record JournalFrame(ByteBuffer bytes) {
             return RecordBatch.peek(batches, 0).leaderEpoch();
         }
 
+        /// Returns the leader epoch of the last batch.
+        int lastLeaderEpoch() {
+            int epoch = 0;
+            for (int index = 0; index < batches.limit(); ) {
+                var batch = RecordBatch.peek(batches, index);
+                epoch = batch.leaderEpoch();
+                index += batch.sizeBytes();
+            }
+            return epoch;
+        }
+
         int endPosition() {
             return position + batches.limit();
         }

@@ -5,6 +5,7 @@ import dev.weir.common.TopicIdPartition;
 import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.disk.DiskFile;
+import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentSidecar;
 import dev.weir.log.segment.SidecarContent;
@@ -82,6 +83,12 @@ public final class SegmentRestorer implements AutoCloseable {
     private final List<DiskFile> restored = new ArrayList<>();
     private final Map<TopicIdPartition, Long> endOffsets = new TreeMap<>();
 
+    /// The results of [#readStoredEpoch].
+    private final Map<TopicIdPartition, Integer> storedEpochs = new HashMap<>();
+
+    /// The logs whose epoch history may have been replaced without a sync of their directory.
+    private final List<PartitionFiles> unsynced = new ArrayList<>();
+
     /// Used only after [#onFramesMissing].
     private final Map<JournalFrame.SegmentKey, ValidPrefix> prefixes = new HashMap<>();
 
@@ -135,9 +142,26 @@ public final class SegmentRestorer implements AutoCloseable {
         } else {
             // The end that a truncation recorded in the sidecar may be corrupt.
             long endOffset = Math.min(entry.endOffset(), segment.nextBaseOffset());
-            endOffsets.merge(entry.segment().partition(), endOffset, Math::max);
+            var partition = entry.segment().partition();
+            if (entry.lastLeaderEpoch()
+                    <= storedEpochs.computeIfAbsent(partition, this::readStoredEpoch)) {
+                endOffsets.merge(partition, endOffset, Math::max);
+            }
             file.write(entry.position(), entry.batches());
         }
+    }
+
+    /// Returns the highest epoch that may lie below the log's recovery point. There, recovery takes
+    /// an epoch that the stored history lacks for corruption. Without a history, it reads all
+    /// batches.
+    private int readStoredEpoch(TopicIdPartition partition) {
+        var files = logs.files(partition);
+        var entries = files.readEpochs().orElse(LeaderEpochHistory.empty()).entries();
+        if (entries.size() > 1
+                && entries.getLast().startOffset() >= logs.recoveryPoint(partition)) {
+            unsynced.add(files);
+        }
+        return entries.isEmpty() ? Integer.MAX_VALUE : entries.getLast().leaderEpoch();
     }
 
     /// Returns whether recovery would truncate the segment before the entry. The size of a
@@ -311,12 +335,14 @@ public final class SegmentRestorer implements AutoCloseable {
             volume.orElseThrow().flush();
         } else {
             restored.forEach(DiskFile::flush);
+            unsynced.forEach(files -> files.syncEntries(false));
         }
         quarantined.values().forEach(kept -> kept.publish(logs));
         return restored.size();
     }
 
-    /// Returns the end offset of each log's restored batches.
+    /// Returns the end offset of each log's restored batches, as far as its stored history has
+    /// their epochs.
     Map<TopicIdPartition, Long> endOffsets() {
         return endOffsets;
     }

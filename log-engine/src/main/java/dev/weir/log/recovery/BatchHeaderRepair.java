@@ -289,8 +289,8 @@ final class BatchHeaderRepair {
     }
 
     /// Returns whether the stored history was written after the batch at `offset`. The history is
-    /// written before the first batch of an epoch counts as durable, and it is complete below its
-    /// last entry.
+    /// written before the recovery point passes the first batch of an epoch, and it is complete
+    /// below its last entry.
     private boolean isEpochCertain(long offset) {
         return offset < request.recoveryPoint()
                 || offset < request.storedEpochs().entries().getLast().startOffset();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.recovery;
 
+import dev.weir.log.LogException;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.producer.AbortedIndex;
 import dev.weir.log.producer.ProducerStates;
@@ -9,6 +10,7 @@ import dev.weir.log.segment.PartitionFiles;
 import org.jspecify.annotations.Nullable;
 
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -31,7 +33,15 @@ public final class LogMetadataFileWriter {
     private final Supplier<AbortedIndex> aborted;
     private final ReentrantLock lock = new ReentrantLock();
     private long generation;
-    private LeaderEpochHistory writtenEpochs;
+    private volatile LeaderEpochHistory writtenEpochs;
+
+    /// An epoch history whose newest batches became durable in the journal, without its file.
+    ///
+    /// @param storedEndOffset a batch boundary below which the file is complete
+    private record JournaledEpochs(
+            long generation, LeaderEpochHistory epochs, long storedEndOffset) {}
+
+    private final AtomicReference<@Nullable JournaledEpochs> journaled = new AtomicReference<>();
 
     /// @param writtenEpochs the history that is currently on disk
     /// @param logStartOffset supplies the current log start offset
@@ -90,6 +100,61 @@ public final class LogMetadataFileWriter {
         }
     }
 
+    /// Drops all later writes, because another log may use the directory's name.
+    public void close() {
+        beginGeneration(-1);
+    }
+
+    /// Records that the batches from `fromOffset` on are durable in the journal. The log's writer
+    /// calls it before it raises the durable end offset. Does not block.
+    ///
+    /// @param epochs the history that includes those batches
+    public void onJournaled(long flushGeneration, LeaderEpochHistory epochs, long fromOffset) {
+        var before = journaled.get();
+        if (!epochs.equals(before == null ? writtenEpochs : before.epochs())) {
+            journaled.set(
+                    new JournaledEpochs(
+                            flushGeneration,
+                            epochs,
+                            before == null ? fromOffset : before.storedEndOffset()));
+        }
+    }
+
+    /// Returns the offset below which the history's file covers all durable batches. Does not
+    /// block.
+    public long storedEpochsEndOffset() {
+        var pending = journaled.get();
+        return pending == null ? Long.MAX_VALUE : pending.storedEndOffset();
+    }
+
+    /// Writes the history of [#onJournaled], if there is one. Durable on return, unless space,
+    /// descriptors or the directory are missing; the call can then be repeated.
+    public void tryStoreJournaledEpochs() {
+        lock.lock();
+        try {
+            storeJournaledEpochs();
+        } catch (LogException.DiskFullException
+                | LogException.ResourcesExhaustedException
+                | LogException.MissingFileException _) {
+            // The recovery point stays below the new epoch meanwhile.
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void storeJournaledEpochs() {
+        var pending = journaled.get();
+        // Otherwise a truncation or a flush is about to write a newer history.
+        if (pending != null
+                && pending.generation() == generation
+                && pending.epochs().latestEpoch().orElse(-1)
+                        >= writtenEpochs.latestEpoch().orElse(-1)) {
+            files.writeEpochs(pending.epochs());
+            writtenEpochs = pending.epochs();
+            journaled.compareAndSet(pending, null);
+        }
+    }
+
     /// Writes the producer snapshot at the new log start offset, and then that offset. Durable on
     /// return.
     ///
@@ -100,6 +165,8 @@ public final class LogMetadataFileWriter {
             if (expectedGeneration != generation) {
                 return false;
             }
+            // Recovery does not read the epochs of segments below the log start offset.
+            storeJournaledEpochs();
             files.writeProducerSnapshot(start.offset, start.bytes);
             files.writeLogStart(start.offset);
             return true;
@@ -165,9 +232,10 @@ public final class LogMetadataFileWriter {
             if (expectedGeneration != generation) {
                 return;
             }
-            if (!epochs.equals(writtenEpochs)) {
+            if (!epochs.equals(writtenEpochs) || journaled.get() != null) {
                 files.writeEpochs(epochs);
                 writtenEpochs = epochs;
+                journaled.set(null);
             }
             for (var snapshot : snapshots) {
                 if (snapshot.aborted != null) {

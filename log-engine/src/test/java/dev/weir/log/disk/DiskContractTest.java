@@ -74,12 +74,16 @@ class DiskContractTest {
 
     @Test
     void fileStaysUsableAfterVolumeFlush() {
-        var volume = disk.volume(home); try (
-                var file = disk.create(home.resolve("f"))) {
+        var volume = disk.volume(home);
+        try (var file = disk.create(home.resolve("f"))) {
             file.write(0, bytes("abc"));
-            volume.ifPresent(Disk.Volume::flush); file.write(3, bytes("d"));
+            volume.ifPresent(Disk.Volume::flush);
+            file.write(3, bytes("d"));
 
-assertThat(text(file, 0, 100)).isEqualTo("abcd"); } finally { volume.ifPresent(Disk.Volume::close); }
+            assertThat(text(file, 0, 100)).isEqualTo("abcd");
+        } finally {
+            volume.ifPresent(Disk.Volume::close);
+        }
     }
 
     @Test

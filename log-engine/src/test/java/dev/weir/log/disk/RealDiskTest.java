@@ -72,16 +72,18 @@ class RealDiskTest {
     }
 
     @Test
-void volumeCountsDirtyPagesAndThoseBeingWritten() {
-var meminfo = "MemFree:  900 kB\nDirty:    3 kB\nWriteback:   4 kB\nWritebackTmp: 50 kB\n";
+    void volumeCountsDirtyPagesAndThoseBeingWritten() {
+        var meminfo = "MemFree:  900 kB\nDirty:    3 kB\nWriteback:   4 kB\nWritebackTmp: 50 kB\n";
 
-assertThat(SyncfsVolume.unwrittenBytes(meminfo)).isEqualTo(7 << 10);
-}
+        assertThat(SyncfsVolume.unwrittenBytes(meminfo)).isEqualTo(7 << 10);
+    }
 
-@Test
-void unknownFileSystemHasNoVolume() { assertThat(disk.volume(Path.of("/proc"))).isEmpty(); }
+    @Test
+    void unknownFileSystemHasNoVolume() {
+        assertThat(disk.volume(Path.of("/proc"))).isEmpty();
+    }
 
-@Test
+    @Test
     void volumeDistinguishesALackOfSpaceFromOtherErrors() {
         disk.volume(home)
                 .ifPresent(

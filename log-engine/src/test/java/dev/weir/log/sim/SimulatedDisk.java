@@ -28,7 +28,7 @@ import java.util.function.Predicate;
 /// Thread-safe: all calls are serialized. Deterministic if all calls come from one thread.
 public final class SimulatedDisk implements Disk {
 
-private volatile boolean isVolumeBusy;
+    private volatile boolean isVolumeBusy;
 
     /// The number of open files, updated by [SimulatedFile]. Guarded by `this`.
     int openFiles;
@@ -254,7 +254,10 @@ private volatile boolean isVolumeBusy;
                     @Override
                     public void close() {}
 
-@Override public boolean isBusy() { return isVolumeBusy; }
+                    @Override
+                    public boolean isBusy() {
+                        return isVolumeBusy;
+                    }
                 });
     }
 
@@ -362,6 +365,8 @@ private volatile boolean isVolumeBusy;
         return at;
     }
 
-/// Sets the result of [Volume#isBusy].
-public void setVolumeBusy(boolean isBusy) { isVolumeBusy = isBusy; }
+    /// Sets the result of [Volume#isBusy].
+    public void setVolumeBusy(boolean isBusy) {
+        isVolumeBusy = isBusy;
+    }
 }
