@@ -12,13 +12,13 @@ import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.log.segment.SegmentInfo;
 import dev.weir.record.RecordBatch;
 
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -43,7 +43,10 @@ public final class QuarantinedLogs {
     /// The last listing and the changes since, so that the deletion of many partitions does not
     /// list the data directory for each.
     @GuardedBy("this")
-    private @Nullable List<QuarantineEntry> known;
+    private final Map<TopicIdPartition, List<QuarantineEntry>> known = new HashMap<>();
+
+    @GuardedBy("this")
+    private boolean hasListed;
 
     /// A corrupt log whose replica has not been refilled yet, so that a salvage may need it.
     ///
@@ -56,7 +59,8 @@ public final class QuarantinedLogs {
         this.path = path;
     }
 
-    /// Sets the action that runs after an entry was added, changed or removed. It must not block.
+    /// Sets the action that runs after an entry that may [need attention][#needsAttention] was
+    /// added, changed or removed. It must not block.
     public void setListener(Runnable listener) {
         this.listener = listener;
     }
@@ -72,22 +76,46 @@ public final class QuarantinedLogs {
                 parse(child).ifPresent(entries::add);
             }
         }
-        known = entries;
+        known.clear();
+        entries.forEach(this::addKnown);
+        hasListed = true;
         return List.copyOf(entries);
     }
 
     /// Like [#list], but reuses the last listing, so it may miss the changes of other processes.
     public synchronized List<QuarantineEntry> knownEntries() {
-        return known == null ? list() : List.copyOf(known);
+        return hasListed ? known.values().stream().flatMap(List::stream).toList() : list();
+    }
+
+    @GuardedBy("this")
+    private void addKnown(QuarantineEntry entry) {
+        known.computeIfAbsent(entry.partition(), _ -> new ArrayList<>(1)).add(entry);
+    }
+
+    @GuardedBy("this")
+    private void onRemoved(QuarantineEntry entry) {
+        known.computeIfPresent(
+                entry.partition(),
+                (_, entries) -> entries.remove(entry) && entries.isEmpty() ? null : entries);
+        notifyListener(entry.reason());
+    }
+
+    /// A failure can leave presumably uncommitted records in thousands of partitions, and the
+    /// listener may list the directory.
+    private void notifyListener(Reason reason) {
+        if (reason != Reason.PRESUMED_UNCOMMITTED) {
+            listener.run();
+        }
     }
 
     /// Returns the entries of a partition.
     public synchronized List<QuarantineEntry> entriesOf(TopicIdPartition partition) {
-        return (known == null ? list() : known)
-                .stream()
-                        .filter(entry -> entry.partition().equals(partition))
-                        .filter(entry -> disk.isDirectory(entry.directory()))
-                        .toList();
+        if (!hasListed) {
+            list();
+        }
+        return known.getOrDefault(partition, List.of()).stream()
+                .filter(entry -> disk.isDirectory(entry.directory()))
+                .toList();
     }
 
     private static Optional<QuarantineEntry> parse(Path directory) {
@@ -237,9 +265,7 @@ public final class QuarantinedLogs {
             return Optional.empty();
         }
         var target = publish(entry.directory(), entry.partition(), reason, nowMs);
-        if (known != null) {
-            known.remove(entry);
-        }
+        onRemoved(entry);
         return Optional.of(target);
     }
 
@@ -247,10 +273,8 @@ public final class QuarantinedLogs {
             Path source, TopicIdPartition partition, Reason reason, long nowMs) {
         var target = unusedPath(partition, nowMs, "." + reason.label());
         disk.rename(source, target);
-        if (known != null) {
-            known.add(parse(target).orElseThrow());
-        }
-        listener.run();
+        addKnown(parse(target).orElseThrow());
+        notifyListener(reason);
         disk.syncDirectory(path);
         return target;
     }
@@ -273,10 +297,7 @@ public final class QuarantinedLogs {
             return false;
         }
         disk.rename(entry.directory(), target);
-        if (known != null) {
-            known.remove(entry);
-        }
-        listener.run();
+        onRemoved(entry);
         disk.syncDirectory(path);
         var parent = Objects.requireNonNull(entry.directory().getParent());
         if (!parent.equals(path)) {
