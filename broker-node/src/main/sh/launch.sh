@@ -123,6 +123,7 @@ size_server_heap() {
 select_page_size() {
     parse_heap
     [ "$heap_mib" -ge $min_huge_page_heap_mib ] || return 0
+    read_limit
     if [ -z "$limit_mib" ] || [ "$limit_mib" -ge $((2 * heap_mib)) ]; then jvm="-XX:+UseTransparentHugePages $jvm"; fi
 }
 
@@ -170,16 +171,14 @@ case ${WEIR_JVM_OPTS-} in
     *-Xm[sx]* | *HeapSize=* | *RAMPercentage=*) ;;
     *)
         case ${1-} in
-            server)
-                size_server_heap
-                select_page_size
-                ;;
+            server) size_server_heap ;;
             dev) size_dev_heap ;;
         esac
         [ $kind = cli ] || jvm="-Xms${initial_heap:-$heap} $jvm"
         jvm="-Xmx$heap $jvm"
         ;;
 esac
+[ $kind = cli ] || select_page_size
 # The JVM would reuse a closed standard descriptor for the first file that it opens. Open stdin and stdout in the
 # opposite direction instead, so that using them still fails with "Bad file descriptor".
 { true 9<&0; } 2>/dev/null || exec 0>/dev/null

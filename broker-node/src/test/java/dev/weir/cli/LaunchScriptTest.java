@@ -180,6 +180,15 @@ class LaunchScriptTest {
     }
 
     @Test
+    void nodeOfALocalClusterUsesHugePagesForALargeHeap() throws Exception {
+        environment.put("WEIR_HEAP", "1g");
+        var options = SelfLauncher.heapOptions(environment, "256m");
+        environment.put("WEIR_JVM_OPTS", String.join(" ", options));
+
+        assertThat(launch("server")).contains("-XX:+UseTransparentHugePages");
+    }
+
+    @Test
     void heapVariableOverridesSizeFromLimit() throws Exception {
         environment.put("WEIR_HEAP", "768m");
         cgroup("0::/", "memory.max", "1073741824");
