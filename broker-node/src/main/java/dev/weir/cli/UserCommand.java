@@ -77,7 +77,8 @@ final class UserCommand extends Subcommand.Group {
                 "",
                 "Examples:",
                 "  weir user set-password alice",
-                "  weir user set-password alice --current-password-file old     as alice",
+                "  WEIR_PROFILE=users/alice weir user set-password alice --current-password-file"
+                    + " old",
                 "  weir user set-password billing --password-file /run/secrets/billing"
             })
     static final class SetPassword extends AbstractUserCommand {
