@@ -43,8 +43,6 @@ final class ComponentConfigs {
     /// one call for each of its clients' streams.
     private static final int MAX_INTERNAL_CALLS = HeapScale.of(16_384);
 
-    static final FileDescriptorBudget DESCRIPTORS = FileDescriptorBudget.ofThisProcess();
-
     /// The default credit of a produce stream, unless one message may be larger.
     private static final long PRODUCE_CREDIT_BYTES = 4 << 20;
 
@@ -86,7 +84,7 @@ final class ComponentConfigs {
                 config.get(BrokerConfigKey.REPLICA_LAG_TIME_MAX_MS),
                 config.get(BrokerConfigKey.LOG_RETENTION_CHECK_INTERVAL_MS),
                 LogDirectoryConfig.DEFAULT
-                        .withMaxOpenFiles(DESCRIPTORS.logFiles())
+                        .withMaxOpenFiles(descriptors(config).logFiles())
                         .withMaxMappings(MappingLimit.ofThisProcess())
                         .withMaxSegmentHeapBytes(MemoryLimits.segmentBytes())
                         .withMaxOffsetMapBytes(MemoryLimits.offsetMapBytes()),
@@ -202,17 +200,23 @@ final class ComponentConfigs {
                 MemoryLimits.of(config).maxRequestBytes());
     }
 
+    static FileDescriptorBudget descriptors(BrokerConfig config) {
+        return FileDescriptorBudget.ofThisProcess(maxConnections(config));
+    }
+
+    private static int maxConnections(BrokerConfig config) {
+        return Objects.requireNonNullElse(
+                config.find(BrokerConfigKey.MAX_CONNECTIONS),
+                MemoryLimits.of(config).defaultMaxConnections());
+    }
+
     static GrpcServer.ListenerConfig listener(
             BrokerConfig config, AuthenticationService authentication) {
         return new GrpcServer.ListenerConfig(
                 config.listenAddress().toSocketAddress(),
                 maxGrpcMessageBytes(config),
                 config.get(BrokerConfigKey.CONNECTION_CALLS_MAX),
-                Math.min(
-                        Objects.requireNonNullElse(
-                                config.find(BrokerConfigKey.MAX_CONNECTIONS),
-                                MemoryLimits.of(config).defaultMaxConnections()),
-                        DESCRIPTORS.clientConnections()),
+                Math.min(maxConnections(config), descriptors(config).clientConnections()),
                 config.get(BrokerConfigKey.GROUP_SESSION_TIMEOUT_MS)
                         - GrpcServer.KEEP_ALIVE_TIME_MS
                         - 2 * GROUP_RECONNECT_MS,
@@ -226,7 +230,7 @@ final class ComponentConfigs {
                 config.internalListenAddress().toSocketAddress(),
                 NodeChannels.MAX_MESSAGE_BYTES,
                 MAX_INTERNAL_CALLS,
-                DESCRIPTORS.nodeConnections(),
+                descriptors(config).nodeConnections(),
                 NODE_PING_TIMEOUT_MS,
                 GrpcServer.PeerType.NODES,
                 AuthenticationService.NONE,

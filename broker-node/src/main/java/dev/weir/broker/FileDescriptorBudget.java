@@ -22,16 +22,23 @@ record FileDescriptorBudget(int logFiles, int nodeConnections, int clientConnect
 
     private static final int MAX_RESERVED = 512;
 
-    /// This maximum and the next are for a heap of 512 MiB, and grow with it.
+    /// This maximum and the next are for a heap of 512 MiB, and grow with it. They grow only into
+    /// descriptors that clients cannot use, so that a larger heap never allows fewer connections.
     private static final int MAX_LOG_FILES = 8_192;
 
     private static final int MAX_NODE_CONNECTIONS = 1_024;
 
     /// Divides a limit of `limit` file descriptors.
-    static FileDescriptorBudget of(long limit, long heapBytes) {
+    ///
+    /// @param maxConnections the value of `max.connections`
+    static FileDescriptorBudget of(long limit, long heapBytes, int maxConnections) {
         var available = limit - Math.min(MAX_RESERVED, limit / 8);
-        var logFiles = clamp(available / 2, HeapScale.of(MAX_LOG_FILES, heapBytes));
-        var nodeConnections = clamp(available / 8, HeapScale.of(MAX_NODE_CONNECTIONS, heapBytes));
+        var logFiles = clamp(available / 2, MAX_LOG_FILES);
+        var nodeConnections = clamp(available / 8, MAX_NODE_CONNECTIONS);
+        long spare = Math.max(0, available - logFiles - nodeConnections - maxConnections);
+        logFiles = clamp(logFiles + spare / 2, HeapScale.of(MAX_LOG_FILES, heapBytes));
+        nodeConnections =
+                clamp(nodeConnections + spare / 8, HeapScale.of(MAX_NODE_CONNECTIONS, heapBytes));
         return new FileDescriptorBudget(
                 logFiles,
                 nodeConnections,
@@ -42,11 +49,12 @@ record FileDescriptorBudget(int logFiles, int nodeConnections, int clientConnect
         return (int) Math.max(1, Math.min(share, max));
     }
 
-    static FileDescriptorBudget ofThisProcess() {
+    static FileDescriptorBudget ofThisProcess(int maxConnections) {
         return of(
                 ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean os
                         ? os.getMaxFileDescriptorCount()
                         : Integer.MAX_VALUE,
-                Runtime.getRuntime().maxMemory());
+                Runtime.getRuntime().maxMemory(),
+                maxConnections);
     }
 }

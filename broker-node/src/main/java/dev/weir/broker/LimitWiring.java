@@ -47,7 +47,7 @@ record LimitWiring(
         registerCache(
                 "open-files",
                 data::openFiles,
-                ComponentConfigs.DESCRIPTORS.logFiles(),
+                ComponentConfigs.descriptors(config).logFiles(),
                 "increase ulimit -n and WEIR_HEAP");
         registerCache(
                 "mapped-segments",
@@ -58,7 +58,7 @@ record LimitWiring(
 
     void registerConnections(ConnectionAdmission clients, ConnectionAdmission nodes) {
         var remedy =
-                clients.maxConnections() < ComponentConfigs.DESCRIPTORS.clientConnections()
+                clients.maxConnections() < ComponentConfigs.descriptors(config).clientConnections()
                         ? "increase max.connections"
                         : "increase ulimit -n";
         var memory = MemoryLimits.of(config);

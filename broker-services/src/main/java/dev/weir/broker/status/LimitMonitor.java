@@ -32,7 +32,8 @@ public final class LimitMonitor {
         this.resources = resources;
     }
 
-    /// Returns every limit once: the numbers of items, then durable state, then the other memory.
+    /// Returns every limit once: those without listed owners, then durable state, then the other
+    /// memory.
     public List<LimitUsage> limits() {
         return limits(resources.snapshot());
     }
