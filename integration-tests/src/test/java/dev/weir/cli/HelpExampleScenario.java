@@ -63,7 +63,7 @@ final class HelpExampleScenario implements AutoCloseable {
                     "run/secrets/billing",
                     HelpExampleShell.PASSWORD,
                     "usr/share/dict/words",
-                    "apple\nbanana\n",
+                    "apple\nbanana\ncherry\ndate\n".repeat(50),
                     ".local/share/bash-completion/completions/weir",
                     "");
 
