@@ -41,7 +41,8 @@ class EnumContractTest {
                     "CertificateExpiry.Kind",
                     "FailoverBenchPlan.Victim",
                     "RefusalCause",
-                    "SegmentRecoveryPolicy.Rule");
+                    "SegmentRecoveryPolicy.Rule",
+                    "TransactionState.Phase");
 
     private static final ClassLoader LOADER = EnumContractTest.class.getClassLoader();
 
