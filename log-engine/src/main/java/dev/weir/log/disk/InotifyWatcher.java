@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.disk;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +20,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// All processes of a user share `fs.inotify.max_user_watches`, and many programs fail without a
 /// watch. This process therefore takes at most a quarter of them.
 final class InotifyWatcher implements Disk.Watcher {
-    private static final Logger LOG = LoggerFactory.getLogger(InotifyWatcher.class);
 
     /// The file systems that only this host's kernel changes.
     private static final Set<String> LOCAL_TYPES =
@@ -57,8 +53,8 @@ final class InotifyWatcher implements Disk.Watcher {
             return LOCAL_TYPES.contains(Files.getFileStore(directory).type())
                     ? Optional.of(new InotifyWatcher(directory, limit / LIMIT_DIVISOR))
                     : Optional.empty();
-        } catch (IOException | RuntimeException e) {
-            LOG.debug("Failed to watch {} with inotify", directory, e);
+        } catch (IOException | RuntimeException _) {
+            // The caller polls the files instead.
             return Optional.empty();
         }
     }
@@ -83,8 +79,8 @@ final class InotifyWatcher implements Disk.Watcher {
             keys.put(subdirectory, key);
             WATCHES_IN_PROCESS.incrementAndGet();
             return true;
-        } catch (IOException e) {
-            LOG.debug("Failed to watch {} with inotify", subdirectory, e);
+        } catch (IOException _) {
+            // The caller polls the files instead.
             return false;
         }
     }
@@ -130,8 +126,8 @@ final class InotifyWatcher implements Disk.Watcher {
         keys.clear();
         try {
             service.close();
-        } catch (IOException e) {
-            LOG.debug("Failed to close the inotify watches of {}", parent, e);
+        } catch (IOException _) {
+            // The kernel releases the watches when the process exits.
         }
     }
 }
