@@ -4,6 +4,7 @@ package dev.weir.log.disk;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 
 /// The file system operations that logs use, with explicit durability guarantees. Implemented for
 /// real file systems and for the simulator.
@@ -86,7 +87,13 @@ public interface Disk {
     /// flushes may be served together by flushes of the file system, on other threads. A task must
     /// not rely on a flush to report the failure of a write that an earlier process made.
     default void runSharingFlushes(List<? extends Runnable> tasks) {
-        tasks.forEach(Runnable::run);
+        runSharingFlushes(tasks, Runnable::run);
+    }
+
+    /// Like [#runSharingFlushes(List)], but if flushes cannot be shared now, passes each task to
+    /// `fallback` and does not wait for it.
+    default void runSharingFlushes(List<? extends Runnable> tasks, Executor fallback) {
+        tasks.forEach(fallback::execute);
     }
 
     /// Returns the number of bytes that can still be allocated in this directory's file system.

@@ -25,8 +25,8 @@ import java.util.concurrent.atomic.AtomicReference;
 /// Thread-safe.
 final class FlushGroup {
 
-    /// After this time, the waiting tasks continue although another one is still running. It may be
-    /// blocked by a lock that one of them holds.
+    /// After this time, all other tasks continue at once although one is still running. It may be
+    /// blocked by a lock that any of them holds.
     private static final long MAX_WAIT_MS = 1_000;
 
     private static final ScopedValue<FlushGroup> CURRENT = ScopedValue.newInstance();
@@ -51,8 +51,9 @@ final class FlushGroup {
     static void run(Disk.Volume volume, List<? extends Runnable> tasks) {
         var group = new FlushGroup(volume);
         tasks.forEach(group::add);
+        var isOnTime = true;
         while (group.unfinished.get() > 0) {
-            group.runRound();
+            isOnTime = group.runRound(isOnTime);
         }
         Optional.ofNullable(group.failure.get()).ifPresent(FlushGroup::rethrow);
     }
@@ -97,16 +98,24 @@ final class FlushGroup {
         }
     }
 
-    private void runRound() {
+    /// Returns `false` if the round timed out.
+    private boolean runRound(boolean takesTurns) {
         var end = new CompletableFuture<Boolean>();
         roundEnd = end;
-        Optional.ofNullable(ready.poll()).ifPresent(Runnable::run);
-        end.completeOnTimeout(false, MAX_WAIT_MS, TimeUnit.MILLISECONDS).join();
+        if (ready.isEmpty() && (!waiting.isEmpty() || unfinished.get() == 0)) {
+            // A task began to wait, or ended, between two rounds.
+            end.complete(true);
+        }
+        do {
+            Optional.ofNullable(ready.poll()).ifPresent(Runnable::run);
+        } while (!takesTurns && !ready.isEmpty());
+        boolean isOnTime = end.completeOnTimeout(false, MAX_WAIT_MS, TimeUnit.MILLISECONDS).join();
         var served = new ArrayList<CompletableFuture<Optional<Throwable>>>();
         if (waiting.drainTo(served) > 0) {
             var error = flush();
             served.forEach(task -> ready.add(() -> task.complete(error)));
         }
+        return isOnTime;
     }
 
     private Optional<Throwable> flush() {

@@ -4,6 +4,7 @@ package dev.weir.log.disk;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /// A [Disk] decorator that lets callers keep any number of files open while it uses a bounded
@@ -134,10 +135,10 @@ public final class PooledDisk extends ForwardingDisk {
     }
 
     @Override
-    public void runSharingFlushes(List<? extends Runnable> tasks) {
+    public void runSharingFlushes(List<? extends Runnable> tasks, Executor fallback) {
         var volume = pool.sharedVolume();
         if (volume == null || tasks.size() < MIN_SHARING_TASKS || volume.isBusy()) {
-            tasks.forEach(Runnable::run);
+            tasks.forEach(fallback::execute);
         } else {
             FlushGroup.run(volume, tasks);
         }

@@ -8,6 +8,7 @@ import dev.weir.log.sim.DiskOperation.Kind;
 import dev.weir.log.sim.SimulatedDisk;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -41,7 +42,19 @@ class FlushGroupTest {
     }
 
     @Test
-    void tasksFinishAlthoughOneFailsAndTwoShareALock() {
+    void tasksGoToFallbackWithoutVolume() {
+        var tasks = Collections.<Runnable>nCopies(PooledDisk.MIN_SHARING_TASKS, () -> {});
+        var passed = new ArrayList<Runnable>();
+
+        disk.runSharingFlushes(tasks, passed::add);
+
+        assertThat(passed).isEqualTo(tasks);
+    }
+
+    /// A wait of one second for each blocked task would exceed the timeout.
+    @Test
+    @Timeout(20)
+    void tasksFinishAlthoughOneFailsAndManyShareALock() {
         var finished = new AtomicInteger();
         Runnable locking =
                 () -> {
@@ -55,10 +68,11 @@ class FlushGroupTest {
                     throw new IllegalStateException("task");
                 };
         var volume = disk.openSharedVolume(ROOT).orElseThrow();
+        var tasks = new ArrayList<>(List.of(failing));
+        tasks.addAll(Collections.nCopies(50, locking));
 
-        assertThatThrownBy(() -> FlushGroup.run(volume, List.of(failing, locking, locking)))
-                .hasMessage("task");
+        assertThatThrownBy(() -> FlushGroup.run(volume, tasks)).hasMessage("task");
 
-        assertThat(finished).hasValue(2);
+        assertThat(finished).hasValue(50);
     }
 }

@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
@@ -145,11 +146,19 @@ final class LogRepairManager implements AutoCloseable {
     }
 
     /// Closes an idle log at shutdown, which is the last chance to restore lost files.
-    static void closeLog(PartitionLog log) {
-        if (log.findLostFile().isPresent()) {
-            restore(log.partition(), log.closeForRestore());
+    ///
+    /// An intact log is closed on the calling thread. A restore runs on `restorer`, because it
+    /// flushes while it holds the directory's lock, and so must not wait for a shared flush.
+    static CompletableFuture<Void> closeLog(PartitionLog log, Executor restorer) {
+        if (log.findLostFile().isEmpty()) {
+            return CompletableFuture.runAsync(log::close, Runnable::run);
         }
-        log.close();
+        return CompletableFuture.runAsync(
+                () -> {
+                    restore(log.partition(), log.closeForRestore());
+                    log.close();
+                },
+                restorer);
     }
 
     /// Returns the salvage steps of a partition of this directory.

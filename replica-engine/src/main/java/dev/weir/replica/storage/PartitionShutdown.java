@@ -34,7 +34,7 @@ final class PartitionShutdown {
     private static final int MAX_LISTED = 5;
 
     /// The number of logs that share their last flushes. Fewer logs are closed one by one, in
-    /// parallel.
+    /// parallel, as are all logs if the disk cannot share flushes.
     private static final int GROUP_SIZE = 250;
 
     private PartitionShutdown() {}
@@ -53,12 +53,12 @@ final class PartitionShutdown {
         var tasks = new ArrayList<Runnable>();
         for (var partition : partitions) {
             closing.add(
-                    CompletableFuture.runAsync(
-                            () -> LogRepairManager.closeLog(partition.log()), tasks::add));
+                    CompletableFuture.supplyAsync(partition::log, tasks::add)
+                            .thenCompose(log -> LogRepairManager.closeLog(log, executor)));
         }
         tasks.stream()
                 .gather(Gatherers.windowFixed(tasks.size() < GROUP_SIZE ? 1 : GROUP_SIZE))
-                .forEach(group -> executor.execute(() -> disk.runSharingFlushes(group)));
+                .forEach(group -> executor.execute(() -> disk.runSharingFlushes(group, executor)));
         return await("logs to be flushed and closed", closing) && clean;
     }
 
