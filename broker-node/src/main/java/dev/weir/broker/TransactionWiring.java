@@ -59,6 +59,7 @@ final class TransactionWiring implements AutoCloseable {
                         this::sendToParticipants,
                         new TransactionMonitor(dependencies.metrics(), dependencies.problems()));
         dependencies.resourceUsage().register(coordinator::usage);
+        dependencies.resourceUsage().register(coordinator::fullestPartition);
         var recipients =
                 new TransactionMessageRouter.Recipients(
                         coordinator::onMessage,

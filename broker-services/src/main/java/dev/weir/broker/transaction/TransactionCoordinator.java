@@ -35,6 +35,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -66,6 +67,9 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
                             // A decision that is lost after one marker would tear its transaction.
                             ConfigKeys.DURABILITY.name(),
                             ConfigKeys.FSYNC));
+
+    /// The name of [#fullestPartition] in a [ResourceUsage].
+    private static final String PARTITION_RESOURCE = "transactional-ids-partition";
 
     /// Bounds the calls that accumulate while a shard cannot commit. Their owners share the limit,
     /// and one client can have at least 2,000.
@@ -179,10 +183,8 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
 
     private void sampleStatistics() {
         var pool = Objects.requireNonNull(running).pool;
-        // While a shard is loading, the previous statistics stay valid.
-        var _ =
-                pool.readAll(ResourceOwner.SYSTEM, shard -> List.of(shard.statistics()))
-                        .thenAccept(shards -> shards.ifPresent(this::report));
+        // A shard may stay unloaded indefinitely, which must not hide the state of the others.
+        var _ = pool.readLoaded(TransactionShard::statistics).thenAccept(this::report);
         var _ = pool.readLoaded(TransactionShard::usage).thenAccept(shards -> shardUsage = shards);
     }
 
@@ -202,6 +204,14 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
                         settings.maxShardBytes(),
                         shards.stream().mapToLong(ResourceUsage::limitBytes).sum()),
                 shards);
+    }
+
+    /// Returns the usage of the shard that holds the most, as of the last few seconds. An owner can
+    /// be refused there while the total is low.
+    public ResourceUsage fullestPartition() {
+        var fullest = shardUsage.stream().max(Comparator.comparingLong(ResourceUsage::usedBytes));
+        long limitBytes = fullest.map(ResourceUsage::limitBytes).orElse(settings.maxShardBytes());
+        return ResourceUsage.sum(PARTITION_RESOURCE, limitBytes, fullest.stream().toList());
     }
 
     /// Submits a request to the shard of a partition of [#STATE_TOPIC].

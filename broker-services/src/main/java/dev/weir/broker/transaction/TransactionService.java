@@ -229,16 +229,24 @@ public final class TransactionService {
     }
 
     /// Lists the cluster's transactional ids that the caller may describe, sorted and without their
-    /// participants.
+    /// participants. Reserves no memory, so the filter must select a small page.
     public CompletableFuture<List<TransactionDetails>> list(
             TransactionFilter filter, RequestContext caller) {
+        return list(filter, caller, new TransactionListMemory(_ -> true));
+    }
+
+    /// Like [#list(TransactionFilter, RequestContext)], for any number of ids.
+    ///
+    /// @return fails with `NODE_OVERLOADED` if they do not fit into `memory`
+    public CompletableFuture<List<TransactionDetails>> list(
+            TransactionFilter filter, RequestContext caller, TransactionListMemory memory) {
         var all = CompletableFuture.completedFuture(Stream.<TransactionDetails>empty());
         try {
             for (int nodeId : routes.coordinatorNodes()) {
                 var listed =
                         nodeId == routes.leaders().nodeId()
-                                ? local.list(filter, caller)
-                                : remote.list(nodeId, caller, filter);
+                                ? local.list(filter, caller).thenApply(memory::reserve)
+                                : remote.list(nodeId, caller, filter, memory);
                 all =
                         all.thenCombine(
                                 listed, (before, more) -> Stream.concat(before, more.stream()));

@@ -7,6 +7,7 @@ import dev.weir.broker.limits.core.BoundedRegex;
 import dev.weir.broker.limits.core.PatternCompileResult;
 import dev.weir.broker.transaction.TransactionDetails;
 import dev.weir.broker.transaction.TransactionFilter;
+import dev.weir.broker.transaction.TransactionListMemory;
 import dev.weir.broker.transaction.TransactionService;
 
 import org.apache.kafka.common.message.ListTransactionsRequestData;
@@ -46,10 +47,12 @@ record ListTransactionsHandler(TransactionService transactions, boolean isGatewa
                         request.durationFilter() < 0
                                 ? OptionalLong.empty()
                                 : OptionalLong.of(request.durationFilter()));
+        var caller = call.caller();
+        var memory = new TransactionListMemory(call::tryReserve);
         var listed =
                 isGateway
-                        ? transactions.list(filter, call.caller())
-                        : transactions.local().list(filter, call.caller());
+                        ? transactions.list(filter, caller, memory)
+                        : transactions.local().list(filter, caller).thenApply(memory::reserve);
         // Off the coordinator thread, which a long list would keep from deciding transactions.
         var _ =
                 listed.whenComplete(

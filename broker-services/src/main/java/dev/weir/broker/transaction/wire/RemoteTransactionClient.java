@@ -16,6 +16,7 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.transaction.TransactionDetails;
 import dev.weir.broker.transaction.TransactionErrors;
 import dev.weir.broker.transaction.TransactionFilter;
+import dev.weir.broker.transaction.TransactionListMemory;
 import dev.weir.broker.transaction.core.DecisionCause;
 import dev.weir.broker.transaction.core.TransactionResult;
 import dev.weir.mailbox.StreamTimer;
@@ -127,17 +128,22 @@ public record RemoteTransactionClient(PeerClient peers) {
 
     /// Lists the transactional ids that a node coordinates.
     ///
+    /// @param memory is charged for each page; the list fails at the first that does not fit
     /// @return fails with `NOT_COORDINATOR` if the node does not provide them in time
     public CompletableFuture<List<TransactionDetails>> list(
-            int nodeId, RequestContext caller, TransactionFilter filter) {
-        return listInto(new ArrayList<>(), nodeId, caller, filter);
+            int nodeId,
+            RequestContext caller,
+            TransactionFilter filter,
+            TransactionListMemory memory) {
+        return listInto(new ArrayList<>(), nodeId, caller, filter, memory);
     }
 
     private CompletableFuture<List<TransactionDetails>> listInto(
             List<TransactionDetails> found,
             int nodeId,
             RequestContext caller,
-            TransactionFilter filter) {
+            TransactionFilter filter,
+            TransactionListMemory memory) {
         var next =
                 new TransactionFilter(
                         found.isEmpty() ? filter.afterId() : found.getLast().transactionalId(),
@@ -146,11 +152,11 @@ public record RemoteTransactionClient(PeerClient peers) {
         return listPage(nodeId, caller, next)
                 .thenCompose(
                         page -> {
-                            found.addAll(page);
+                            found.addAll(memory.reserve(page));
                             return page.size() < next.maxCount()
                                             || found.size() >= filter.maxCount()
                                     ? CompletableFuture.completedFuture(found)
-                                    : listInto(found, nodeId, caller, filter);
+                                    : listInto(found, nodeId, caller, filter, memory);
                         });
     }
 
