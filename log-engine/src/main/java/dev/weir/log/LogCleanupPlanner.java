@@ -67,6 +67,9 @@ final class LogCleanupPlanner {
     /// See [CompactionTask#hasRemainder], for the last pass that made progress.
     private volatile boolean hasRemainder;
 
+    /// See [CompactionTask#remainingTombstoneOffset], for the same pass.
+    private volatile long remainingTombstoneOffset = Long.MAX_VALUE;
+
     LogCleanupPlanner(
             SegmentedLog log,
             LogStartState start,
@@ -318,7 +321,8 @@ final class LogCleanupPlanner {
     }
 
     private CompactionBacklog backlogOf(List<LogSegment> segments, long nowMs) {
-        var firstDirtyOffset = compactionFile.cleanedEndOffset();
+        var firstDirtyOffset =
+                Math.min(compactionFile.cleanedEndOffset(), remainingTombstoneOffset);
         var totalBytes = 0L;
         var newBytes = 0L;
         var hasOverdue = false;
@@ -420,6 +424,7 @@ final class LogCleanupPlanner {
             var failure = run.failure().orElse(null);
             if (run.madeProgress()) {
                 hasRemainder = run.hasRemainder();
+                remainingTombstoneOffset = run.remainingTombstoneOffset().orElse(Long.MAX_VALUE);
                 log.onCompacted(compactionFile.state().cleanedEndOffset());
             }
             updateBackoff(run);

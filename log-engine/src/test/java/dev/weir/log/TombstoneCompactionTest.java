@@ -83,6 +83,36 @@ class TombstoneCompactionTest {
     }
 
     @Test
+    void remainingTombstonesAreRemovedWithoutNewRecords() {
+        deleteKeys("k", 200);
+        runPasses(2);
+        assertThat(keyed.log.isCompactionCatchingUp(5_000)).isTrue();
+
+        assertThat(keyed.compact(5_000)).isEqualTo(50);
+
+        assertThat(keyed.log.isCompactionCatchingUp(5_000)).isFalse();
+        assertThat(keyed.compact(5_000)).isEqualTo(-1);
+    }
+
+    @Test
+    void batchThatKeepsTombstonesIsReportedAndCausesNoFurtherPass() throws IOException {
+        appendWellCompressedBatch(0);
+        keyed.put("k1", null);
+        deleteKeys("other", 200);
+        runPasses(1);
+        keyed.put("filler", "value");
+        keyed.log.sealForCompaction(5_000);
+        keyed.flush();
+        long end = keyed.log.durableEndOffset();
+        var pass = keyed.log.beginCompaction(end, 5_000, true, () -> true, _ -> {}).orElseThrow();
+
+        keyed.finish(pass);
+
+        assertThat(pass.blockingBatchOffset()).hasValue(0);
+        assertThat(keyed.compact(5_000)).isEqualTo(-1);
+    }
+
+    @Test
     void tombstoneAtATruncatedOffsetIsRemoved() {
         runPasses(5);
         keyed.log.truncateTo(0);

@@ -20,6 +20,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongPredicate;
@@ -128,15 +129,27 @@ public final class CompactionTask implements Runnable {
                                 parameters.nowMs(), parameters.deleteRetentionMs()));
     }
 
-    /// Returns whether the pass advanced the compacted range. If it did not, an immediate retry
-    /// would not either.
+    /// Returns whether the pass advanced the compacted range, or completed with only tombstones to
+    /// process. If it did not, an immediate retry would not either.
     public boolean madeProgress() {
         return madeProgress;
     }
 
     /// Returns whether the pass has left records for the next, because its offset map was full.
     public boolean hasRemainder() {
-        return madeProgress && scannedEndOffset < parameters.segments().getLast().endOffset();
+        boolean hasUnscanned = scannedEndOffset < parameters.segments().getLast().endOffset();
+        return madeProgress && (hasUnscanned || remainingTombstoneOffset().isPresent());
+    }
+
+    /// Returns the offset of the first expired tombstone that the pass has left for the next.
+    public OptionalLong remainingTombstoneOffset() {
+        return tombstones.remainderOffset();
+    }
+
+    /// Returns the base offset of a batch that could not be read or rewritten, and therefore keeps
+    /// all later tombstones beyond their retention time.
+    public OptionalLong blockingBatchOffset() {
+        return tombstones.blockingOffset();
     }
 
     /// Returns whether [#cancel] or a truncation of the log ended the pass.
@@ -253,14 +266,24 @@ public final class CompactionTask implements Runnable {
             }
             cancel();
         }
-        if (!isCancelled && scannedEndOffset > initialState.cleanedEndOffset()) {
-            var pass = new Pass(scannedEndOffset, parameters.nowMs());
-            madeProgress = checkpoint.recordPass(generation, pass, tombstones.endOffset());
-            if (!madeProgress) {
-                cancel();
-            }
+        if (isCancelled) {
+            return null;
+        }
+        if (scannedEndOffset > initialState.cleanedEndOffset()) {
+            recordPass(new Pass(scannedEndOffset, parameters.nowMs()));
+        } else if (parameters.segments().getLast().endOffset() <= initialState.cleanedEndOffset()) {
+            // Only tombstones were left. A new time would restart their retention.
+            recordPass(initialState.passes().getLast());
         }
         return null;
+    }
+
+    private void recordPass(Pass pass) {
+        long tombstoneStartOffset = Math.min(tombstones.endOffset(), scannedEndOffset);
+        madeProgress = checkpoint.recordPass(generation, pass, tombstoneStartOffset);
+        if (!madeProgress) {
+            cancel();
+        }
     }
 
     // Building the offset map

@@ -3,6 +3,8 @@ package dev.weir.log.compaction;
 
 import dev.weir.record.RecordBatch;
 
+import java.util.OptionalLong;
+
 /// Decides which tombstones one compaction pass removes for their age.
 ///
 /// A tombstone may go only after all records that it deletes. An earlier pass may have had to keep
@@ -23,6 +25,7 @@ final class TombstonePurge {
     private long mappedEndOffset = Long.MAX_VALUE;
 
     private long purgeOffset;
+    private boolean isBlocked;
 
     /// @param initialPurgeOffset the log's purge offset before the pass
     /// @param startOffset an offset below which the log has no tombstone
@@ -59,7 +62,21 @@ final class TombstonePurge {
 
     /// Keeps all tombstones from a batch on, because it may still have a record that they delete.
     void stopAt(RecordBatch batch) {
+        isBlocked |= batch.baseOffset() < horizon;
         horizon = Math.min(horizon, batch.baseOffset());
+    }
+
+    /// Returns the base offset of the first batch in the expired range that [#stopAt] received.
+    OptionalLong blockingOffset() {
+        return isBlocked ? OptionalLong.of(horizon) : OptionalLong.empty();
+    }
+
+    /// Returns the offset of the first tombstone that stays only because the map was full. It lies
+    /// above the start offset, so a series of passes that continue from it ends.
+    OptionalLong remainderOffset() {
+        return startOffset < mappedEndOffset && mappedEndOffset < horizon
+                ? OptionalLong.of(mappedEndOffset)
+                : OptionalLong.empty();
     }
 
     /// Returns whether a tombstone may be removed, and if so raises [#purgeOffset] above it.

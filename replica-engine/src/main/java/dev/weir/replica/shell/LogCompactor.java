@@ -48,6 +48,8 @@ final class LogCompactor {
     /// Whether the next pass is not throttled; see [PartitionLog#isCompactionCatchingUp].
     private boolean isCatchingUp;
 
+    private long lastBlockingOffset = -1;
+
     /// @param onCorruption starts the repair of corruption that a pass has found
     LogCompactor(
             PartitionLog log,
@@ -170,6 +172,7 @@ final class LogCompactor {
         LOG.atInfo()
                 .addKeyValue("partition", log.partition())
                 .log("Compaction removed {} records", done.removedRecords());
+        done.blockingBatchOffset().ifPresent(this::warnOfBlockingBatch);
         // The other replicas have the original bytes only until they compact the same range.
         done.failure()
                 .filter(LogException.CorruptLogException.class::isInstance)
@@ -178,6 +181,21 @@ final class LogCompactor {
         if (isCatchingUp) {
             mailbox.accept(new PartitionMailboxMessage.Clean());
         }
+    }
+
+    /// Warns once for each batch, because every pass finds it again.
+    private void warnOfBlockingBatch(long offset) {
+        if (offset == lastBlockingOffset) {
+            return;
+        }
+        lastBlockingOffset = offset;
+        LOG.atWarn()
+                .addKeyValue("partition", log.partition())
+                .log(
+                        "Compaction keeps all tombstones from offset {} on, because the batch there"
+                                + " is unreadable or would grow too much. If it is readable,"
+                                + " write its keys again.",
+                        offset);
     }
 
     /// Ends the pass. If it is abandoned with a segment ready to be swapped in, one more step runs
