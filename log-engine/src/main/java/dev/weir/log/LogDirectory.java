@@ -59,6 +59,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 
 /// Manages one data directory: its file lock, its identity, its journal, the recovery points of its
 /// partition logs, and the limits on open files, memory mappings and preallocated space that those
@@ -80,8 +81,8 @@ public final class LogDirectory implements AutoCloseable {
     /// half.
     private static final int UNJOURNALED_FILES = 1_024;
 
-    /// Limits how long the writes of epoch histories delay a checkpoint.
-    private static final int MAX_EPOCH_WRITES_PER_CHECKPOINT = 128;
+    /// Limits the threads and descriptors that a checkpoint uses to write epoch histories.
+    private static final int MAX_CONCURRENT_EPOCH_WRITES = 128;
 
     private final FailStopDisk failStop;
     private final PooledDisk disk;
@@ -730,12 +731,11 @@ public final class LogDirectory implements AutoCloseable {
         isVolumeBusy = isVolumeBusy && volume.orElseThrow().isBusy();
         disk.closeUnused();
         context.mmapBudget().dropUnused();
-        disk.runSharingFlushes(
-                logs.stream()
-                        .map(PartitionLog::dueEpochWrite)
-                        .<Runnable>mapMulti(Optional::ifPresent)
-                        .limit(MAX_EPOCH_WRITES_PER_CHECKPOINT)
-                        .toList());
+        logs.stream()
+                .map(PartitionLog::dueEpochWrite)
+                .<Runnable>mapMulti(Optional::ifPresent)
+                .gather(Gatherers.windowFixed(MAX_CONCURRENT_EPOCH_WRITES))
+                .forEach(disk::runSharingFlushes);
         var changed = withNewRecoveryPoint(logs);
         var unflushed = firstRecoveryPoints(changed);
         flushEpochs(unflushed);

@@ -986,8 +986,12 @@ final class SegmentedLog {
             lost.forEach(LogSegment::release);
         }
         if (!failures.isEmpty()) {
-            // Records may have been acknowledged before their flush.
-            directory.raiseRecoveryPoint(partition, endOffset);
+            try {
+                files.deleteEpochsIfOlderThan(epochs);
+            } finally {
+                // Records may have been acknowledged before their flush.
+                directory.raiseRecoveryPoint(partition, endOffset);
+            }
             throw failures.getFirst();
         }
     }

@@ -2,9 +2,12 @@
 package dev.weir.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.common.TopicIdPartition;
+import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.journal.JournalConfig;
+import dev.weir.log.salvage.SalvageableLog;
 import dev.weir.log.sim.CrashPolicy;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.DiskOperation.Kind;
@@ -12,6 +15,7 @@ import dev.weir.log.sim.SimulatedDisk;
 
 import org.junit.jupiter.api.Test;
 
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -121,6 +125,57 @@ class ManyLogsFlushCountTest {
             assertThat(open(fixture.on(crashed).open(), 1).getFirst().epochs())
                     .isEqualTo(logs.getFirst().epochs());
         }
+    }
+
+    @Test
+    void oneCheckpointStoresTheEpochsOfAllLogs() {
+        restartAfterPowerLoss();
+        logs.forEach(PartitionLog::close);
+        logs = open(directory, 130);
+        append(logs.size(), 1, tickets -> tickets.forEach(FlushTicket::run));
+        append(logs.size(), 3, tickets -> assertThat(directory.journalFlush(tickets)).isEmpty());
+        directory.journal().release();
+
+        directory.checkpoint();
+
+        assertThat(logs).allMatch(PartitionLog::isCheckpointed);
+    }
+
+    @Test
+    void journaledEpochSurvivesRestoreThatCannotWriteTheHistory() {
+        appendAsGroup(1);
+        append(1, 3, directory::journalFlush);
+        var epochs = logs.getFirst().epochs();
+        var restore = logs.getFirst().closeForRestore();
+        disk.inject(
+                operation -> {
+                    if (operation.kind() == Kind.RENAME
+                            && operation.path().toString().contains("leader-epochs")) {
+                        throw new LogException.MissingFileException(operation.path());
+                    }
+                    return new DiskFault.None();
+                });
+
+        assertThatThrownBy(restore::run).isInstanceOf(LogException.class);
+
+        disk.inject(_ -> new DiskFault.None());
+        var after = fixture.on(disk.crashed(CrashPolicy.none())).open();
+        assertThat(open(after, 1).getFirst().epochs()).isEqualTo(epochs);
+    }
+
+    @Test
+    void salvageAddsJournaledEpochToStoredHistory() {
+        appendAsGroup(1);
+        append(1, 3, directory::journalFlush);
+        directory.journal().release();
+        var files = directory.files(logs.getFirst().partition());
+        try (var file = disk.open(files.log(0))) {
+            // Damages the only batch of epoch 1.
+            file.write(150, ByteBuffer.allocate(8));
+        }
+
+        assertThat(SalvageableLog.scan(files, 0, () -> {}).summary().epochs())
+                .isEqualTo(LeaderEpochHistory.empty().assign(1, 0).assign(3, 1));
     }
 
     @Test

@@ -55,17 +55,26 @@ public final class SalvageableLog {
                                 : range);
             }
         }
-        int scannedEpoch = epochs.latestEpoch().orElse(-1);
         var summary =
                 new IntactOffsetsSummary(
                         String.valueOf(files.directory().getFileName()),
                         files.readLogStart().orElse(0),
                         knownEnd,
-                        files.readEpochs()
-                                .filter(stored -> stored.latestEpoch().orElse(-1) >= scannedEpoch)
-                                .orElse(epochs),
+                        merge(files.readEpochs().orElse(LeaderEpochHistory.empty()), epochs),
                         intact);
         return new SalvageableLog(files, List.copyOf(segments), summary);
+    }
+
+    /// The stored history may lack the newest epochs, and the scanned one those of lost batches.
+    private static LeaderEpochHistory merge(LeaderEpochHistory stored, LeaderEpochHistory scanned) {
+        var merged = stored;
+        for (var entry : scanned.entries()) {
+            if (entry.leaderEpoch() > merged.latestEpoch().orElse(-1)) {
+                long start = entry.startOffset();
+                merged = merged.truncateFromEnd(start).assign(entry.leaderEpoch(), start);
+            }
+        }
+        return merged;
     }
 
     /// Returns the result of the scan.

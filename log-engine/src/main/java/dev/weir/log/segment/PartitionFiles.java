@@ -294,6 +294,19 @@ public final class PartitionFiles {
         epochsFile().write(epochs.encode());
     }
 
+    /// Deletes a stored history that lacks the latest epoch of `current`. Recovery then rebuilds it
+    /// from the batches, instead of changing their epochs to match it. Durable on return.
+    public void deleteEpochsIfOlderThan(LeaderEpochHistory current) {
+        if (!exists()) {
+            return;
+        }
+        int latest = current.latestEpoch().orElse(-1);
+        if (readEpochs().filter(stored -> stored.latestEpoch().orElse(-1) < latest).isPresent()) {
+            disk().delete(epochsFile().path());
+        }
+        syncEntries(false);
+    }
+
     /// Like [#writeEpochs], but durable only after [#syncEntries].
     public void writeEpochsUnsynced(LeaderEpochHistory epochs) {
         epochsFile().writeUnsynced(epochs.encode());
