@@ -6,22 +6,32 @@ import dev.weir.metadata.image.ClusterImage;
 
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.stream.Stream;
 
 /// Derives the memory limit of a coordinator's shards from the placement of its topic (ADR 0050).
 ///
 /// Whichever nodes fail, a node leads only partitions of which it has a replica. Its memory is
 /// therefore divided by the most replicas that any node has, and the limit grows as the topic is
-/// spread over more nodes. Stateless.
+/// spread over more nodes.
+///
+/// A node with a smaller heap must be able to load what the leader has admitted, so the limit
+/// follows the smallest node with a replica of the topic. Heaps are compared by the replica limits
+/// that the nodes have registered. While a node has registered none, the limit does not grow with
+/// the number of nodes. Stateless.
 public final class ShardMemoryLimit {
     private ShardMemoryLimit() {}
 
-    /// Returns the limit of each shard, which is at least `baseBytes`.
+    /// Returns the limit of a shard on its leader, in bytes; at least 1.
     ///
-    /// @param baseBytes the limit at which one node can hold all shards
+    /// @param baseBytes the limit at which the leader can hold all shards
+    /// @param maxGrowth the largest factor by which more nodes raise the limit; at least 1
     /// @param topic the name of the coordinator's topic, which need not exist
-    public static long of(long baseBytes, String topic, ClusterImage image) {
+    public static long of(
+            long baseBytes, int maxGrowth, String topic, int partition, ClusterImage image) {
         var found = image.topics().topic(topic).orElse(null);
-        if (found == null || found.partitions().isEmpty()) {
+        if (found == null || partition >= found.partitions().size()) {
             return baseBytes;
         }
         int partitions = found.partitions().size();
@@ -35,6 +45,26 @@ public final class ShardMemoryLimit {
                         partitions * TopicReplicationConfig.INTERNAL_REPLICATION_FACTOR,
                         replicasByNode.size());
         int mostReplicas = Math.max(whenReplicated, Collections.max(replicasByNode.values()));
-        return Math.max(baseBytes, (long) ((double) baseBytes * partitions / mostReplicas));
+        var limits = replicaLimits(replicasByNode.keySet().stream(), image);
+        double bytes = (double) baseBytes;
+        if (limits.stream().allMatch(OptionalInt::isPresent)) {
+            bytes = Math.clamp(bytes * partitions / mostReplicas, bytes, bytes * maxGrowth);
+        }
+        var leader = found.partitions().get(partition).leader();
+        var own = smallest(replicaLimits(leader.stream().boxed(), image));
+        if (own.isPresent()) {
+            bytes *= (double) smallest(limits).orElse(own.getAsInt()) / own.getAsInt();
+        }
+        return Math.max(1, (long) bytes);
+    }
+
+    private static List<OptionalInt> replicaLimits(Stream<Integer> nodes, ClusterImage image) {
+        return nodes.flatMap(node -> image.brokers().broker(node).stream())
+                .map(broker -> broker.registration().maxReplicas())
+                .toList();
+    }
+
+    private static OptionalInt smallest(List<OptionalInt> limits) {
+        return limits.stream().flatMapToInt(OptionalInt::stream).min();
     }
 }

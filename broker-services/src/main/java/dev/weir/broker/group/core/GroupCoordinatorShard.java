@@ -154,7 +154,7 @@ public final class GroupCoordinatorShard
     public void onLoaded(ClusterImage current, CoordinatorTimestamp time) {
         configs = current.configs();
         replayedBytes = 0;
-        memory.updateLimit(current);
+        memory.updateLimit(partition.partition(), current);
         groups.values().removeIf(group -> group.hasNoState());
         groups.values().forEach(group -> group.onLoaded(time, pending));
         dirtyGroups.addAll(groups.keySet());
@@ -241,7 +241,11 @@ public final class GroupCoordinatorShard
         boolean topicsChanged =
                 current.topics() != image.topics()
                         || current.security().acls() != image.security().acls();
-        if (!current.brokers().equals(image.brokers())) {
+        boolean brokersChanged = !current.brokers().equals(image.brokers());
+        if (topicsChanged || brokersChanged) {
+            memory.updateLimit(partition.partition(), current);
+        }
+        if (brokersChanged) {
             var incarnations =
                     current.brokers().all().stream()
                             .filter(broker -> !broker.isFenced())
@@ -259,7 +263,6 @@ public final class GroupCoordinatorShard
         }
         confirmation.onMetadataChanged(current);
         if (topicsChanged) {
-            memory.updateLimit(current);
             dirtyGroups.addAll(
                     topicsWithOffsets.removeDeleted(current) ? groups.keySet() : groupsWithMembers);
             dirtyGroups.forEach(name -> group(name).onTopicsChanged());

@@ -41,6 +41,10 @@ public final class GroupMemoryBudget {
 
     private static final int RESERVE_DIVISOR = 4;
 
+    /// More nodes raise the limit by at most this factor, because the node that collects the
+    /// cluster's health holds a report of all groups.
+    private static final int MAX_GROWTH = 2;
+
     private final long baseLimitBytes;
     private final FairShareWithExcess shares;
     private final FairShare reserve;
@@ -62,10 +66,14 @@ public final class GroupMemoryBudget {
     }
 
     /// Adapts the limit to the placement of the offsets topic. The reserve keeps its size.
-    void updateLimit(ClusterImage image) {
+    void updateLimit(int partition, ClusterImage image) {
         long limitBytes =
                 ShardMemoryLimit.of(
-                        baseLimitBytes, TopicNameValidator.CONSUMER_OFFSETS_TOPIC, image);
+                        baseLimitBytes,
+                        MAX_GROWTH,
+                        TopicNameValidator.CONSUMER_OFFSETS_TOPIC,
+                        partition,
+                        image);
         if (limitBytes != limitBytes()) {
             shares.setLimit(limitBytes);
             usage = null;

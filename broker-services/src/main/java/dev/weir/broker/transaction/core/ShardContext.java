@@ -63,6 +63,10 @@ final class ShardContext {
         image = current;
     }
 
+    void updateMemoryLimit() {
+        memory.updateLimit(shard, image);
+    }
+
     CoordinatorTimestamp time() {
         return time;
     }

@@ -33,10 +33,14 @@ final class ShardMemory {
     }
 
     /// Adapts the limit to the placement of the coordinator's topic.
-    void updateLimit(ClusterImage image) {
+    void updateLimit(int partition, ClusterImage image) {
         share.setLimit(
                 ShardMemoryLimit.of(
-                        baseLimitBytes, TopicNameValidator.TRANSACTION_STATE_TOPIC, image));
+                        baseLimitBytes,
+                        /* maxGrowth= */ Integer.MAX_VALUE,
+                        TopicNameValidator.TRANSACTION_STATE_TOPIC,
+                        partition,
+                        image));
     }
 
     long usedBytes() {

@@ -219,8 +219,10 @@ public final class TransactionShard
         var before = context.image();
         context.setImage(image);
         context.setTime(time);
+        if (image.topics() != before.topics() || image.brokers() != before.brokers()) {
+            context.updateMemoryLimit();
+        }
         if (image.topics() != before.topics()) {
-            context.memory().updateLimit(image);
             leaderScan.start();
             if (context.topics().removeDeleted(image)) {
                 deletedTopicScan.start();

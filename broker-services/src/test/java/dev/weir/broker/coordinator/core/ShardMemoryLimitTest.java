@@ -3,8 +3,17 @@ package dev.weir.broker.coordinator.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.metadata.common.Endpoint;
+import dev.weir.metadata.record.BrokerRegistered;
+import dev.weir.metadata.record.BrokerRegistration;
+
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.UUID;
 
 /// Tests that a node has memory for all partitions of which it has a replica.
 class ShardMemoryLimitTest {
@@ -20,9 +29,35 @@ class ShardMemoryLimitTest {
     })
     void limitFollowsTheNodeWithTheMostReplicas(
             int nodes, int replicationFactor, long expectedBytes) {
-        assertThat(
-                        ShardMemoryLimit.of(
-                                900, "t", CoordinatorImages.spread("t", nodes, replicationFactor)))
-                .isEqualTo(expectedBytes);
+        var image = CoordinatorImages.spread("t", nodes, replicationFactor);
+
+        assertThat(ShardMemoryLimit.of(900, 100, "t", 0, image)).isEqualTo(expectedBytes);
+    }
+
+    /// A replica limit of 0 stands for a node that reports none.
+    @ParameterizedTest
+    @CsvSource({"40, 40, 1800", "40, 10, 450", "10, 40, 1800", "40, 0, 900", "0, 10, 900"})
+    void limitFollowsTheSmallestHeap(int leaderLimit, int followerLimit, long expectedBytes) {
+        var image =
+                CoordinatorImages.spread("t", 6, 3)
+                        .with(List.of(registered(1, leaderLimit), registered(2, followerLimit)));
+
+        assertThat(ShardMemoryLimit.of(900, 100, "t", 0, image)).isEqualTo(expectedBytes);
+    }
+
+    private static BrokerRegistered registered(int node, int replicaLimit) {
+        var endpoint = new Endpoint("localhost", 9000 + node);
+        return new BrokerRegistered(
+                new BrokerRegistration(
+                        node,
+                        new UUID(1, node),
+                        node,
+                        endpoint,
+                        endpoint,
+                        Optional.empty(),
+                        List.of(new UUID(0, node)),
+                        1,
+                        9,
+                        replicaLimit == 0 ? OptionalInt.empty() : OptionalInt.of(replicaLimit)));
     }
 }

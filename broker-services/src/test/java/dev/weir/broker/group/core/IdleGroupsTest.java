@@ -46,6 +46,10 @@ class IdleGroupsTest {
                 groups.time());
         assertThat(shard.usage().limitBytes()).isEqualTo(20_000);
         shard.onMetadataChanged(
+                CoordinatorImages.spread(TopicNameValidator.CONSUMER_OFFSETS_TOPIC, 24, 3),
+                groups.time());
+        assertThat(shard.usage().limitBytes()).isEqualTo(20_000);
+        shard.onMetadataChanged(
                 CoordinatorImages.spread(TopicNameValidator.CONSUMER_OFFSETS_TOPIC, 3, 3),
                 groups.time());
         assertThat(shard.usage().limitBytes()).isEqualTo(10_000);
