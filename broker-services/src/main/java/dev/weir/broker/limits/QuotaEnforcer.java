@@ -41,7 +41,7 @@ public final class QuotaEnforcer implements ImageListener {
 
     private static final Logger LOG = LoggerFactory.getLogger(QuotaEnforcer.class);
 
-    private static final int MAX_BUCKETS = HeapScale.of(10_000);
+    static final int MAX_BUCKETS = HeapScale.of(10_000);
     private static final long LOG_INTERVAL_MS = 60_000;
     private static final int MAX_LOGGED_SCOPES = 1_000;
 

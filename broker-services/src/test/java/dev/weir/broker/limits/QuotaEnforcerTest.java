@@ -232,7 +232,7 @@ class QuotaEnforcerTest {
         set(entity(DEFAULT, DEFAULT), 1_000);
         throttle("alice", "app").charge(101_000);
 
-        for (int i = 0; i < 11_000; i++) {
+        for (int i = 0; i < QuotaEnforcer.MAX_BUCKETS + 1_000; i++) {
             throttle("alice", "id-" + i).charge(11_000);
         }
         advance(2_000);
