@@ -513,6 +513,17 @@ public final class ActiveController {
             long term,
             PendingProposals pending,
             List<ControllerEffect> effects) {
+        if (!reconciliation.isComplete()
+                && received.command().withoutAuthor()
+                        instanceof ControllerCommand.ElectLeaders election) {
+            // A partition in the backlog may be due for a clean election, which an unclean one or a
+            // salvage must not pass over.
+            var due =
+                    ControllerMaintenance.reconcilePartitions(
+                            context(pending), election.partitions());
+            propose(due, List.of(), term, pending, effects);
+            markChanged(due);
+        }
         var context = context(pending);
         var interception =
                 guard.intercept(received, context.image().brokers(), context.connectedBrokers());

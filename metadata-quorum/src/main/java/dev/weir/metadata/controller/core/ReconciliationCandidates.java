@@ -53,6 +53,11 @@ final class ReconciliationCandidates {
         return Math.min(maxCount, context.image().topics().partitionCount());
     }
 
+    /// Returns the ISR members whose broker is inactive or has a failed directory.
+    SortedSet<Integer> doubtfulMembers() {
+        return new TreeSet<>(doubtfulMembers);
+    }
+
     /// Returns all candidates, and possibly some deleted partitions.
     SortedSet<TopicIdPartition> findAll() {
         var topics = context.image().topics();

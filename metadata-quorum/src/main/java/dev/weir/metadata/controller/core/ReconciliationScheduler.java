@@ -52,6 +52,9 @@ final class ReconciliationScheduler {
     private Iterator<TopicIdPartition> backlog = Collections.emptyIterator();
     private int batchRecords;
 
+    /// The ISR members that were inactive or had a failed directory at the last [#start].
+    private SortedSet<Integer> failedBrokers = new TreeSet<>();
+
     /// Whether the candidates must be listed again once the backlog is empty.
     private boolean needsSearch;
 
@@ -80,9 +83,18 @@ final class ReconciliationScheduler {
     List<MetadataRecord> start(DecisionContext context, int max, long nowMs) {
         var candidates = new ReconciliationCandidates(context);
         boolean isFirst = isComplete();
+        if (!failedBrokers.containsAll(candidates.doubtfulMembers())) {
+            // The partitions of a further failure must not wait for all those of the previous one.
+            backlog = Collections.emptyIterator();
+        }
+        failedBrokers = candidates.doubtfulMembers();
         if (candidates.maxCount() <= SMALL_BATCH_RECORDS || (isFirst && reports.isEmpty())) {
             discardBacklog();
-            backlog = candidates.findAll().iterator();
+            var found = candidates.findAll();
+            backlog =
+                    found.size() > max
+                            ? internalTopicsFirst(found, context.image().topics()).iterator()
+                            : found.iterator();
             batchRecords = ControllerMaintenance.MAX_RECORDS;
             return takeFromBacklog(candidates, max);
         }

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
+import java.util.TreeSet;
 
 /// Tests the order in which partitions recover after the failure of broker 1.
 class ReconciliationSchedulerTest {
@@ -96,6 +97,24 @@ class ReconciliationSchedulerTest {
         log.commitAll();
 
         assertThat(log.image.topics().counts().inSync().byKey()).containsOnlyKeys(3);
+    }
+
+    @Test
+    void uncleanElectionInTheBacklogYieldsToTheCleanOne() {
+        report(2, 700, 703);
+        kill(1);
+        log.commitAll();
+        var waiting = log.image.topics().findPartitions(state -> state.isLedBy(1)).getFirst();
+        var before = log.image.topics().partition(waiting).orElseThrow();
+
+        log.submit(
+                new ControllerCommand.ElectLeaders(
+                        new TreeSet<>(List.of(waiting)), ControllerCommand.ElectionKind.UNCLEAN));
+        log.commitAll();
+
+        assertThat(recovered()).contains(waiting);
+        assertThat(log.image.topics().partition(waiting).orElseThrow().uncleanEpoch())
+                .isEqualTo(before.uncleanEpoch());
     }
 
     @Test
