@@ -30,7 +30,7 @@ final class CommandQueueShare {
         share.add(ownerOf(author), -1);
     }
 
-    private static ResourceOwner ownerOf(MetadataChangeAuthor author) {
+    static ResourceOwner ownerOf(MetadataChangeAuthor author) {
         return author.isAuthenticatedUser()
                 ? ResourceOwner.user(author.principal())
                 : ResourceOwner.address(author.host(), "");

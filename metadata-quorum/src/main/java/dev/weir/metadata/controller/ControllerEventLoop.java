@@ -76,6 +76,10 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
             new HeartbeatStreamRegistry(mailbox::add, this::handle);
     private final Thread thread;
 
+    /// The commands of clients, which can each take long. The mailbox has one task for all of them,
+    /// so that a failover waits for at most one at each step. Used only by the loop's thread.
+    private final RoundRobinQueue<QueuedCommand> clientCommands = new RoundRobinQueue<>();
+
     private @Nullable MetadataLog log;
     private @Nullable VoterReconfigurer voters;
     private @Nullable RollbackHandler rollbackHandler;
@@ -272,6 +276,13 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
                 new CommandRejection(CommandRejection.Code.BUSY, message), offset);
     }
 
+    private void receiveClientCommand() {
+        receive(clientCommands.remove());
+        if (!clientCommands.isEmpty()) {
+            mailbox.add(this::receiveClientCommand);
+        }
+    }
+
     private void receive(QueuedCommand queued) {
         commandsInMailbox.decrementAndGet();
         var future = queued.future;
@@ -351,6 +362,9 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
         isStopped = true;
         isActive = false;
         pendingCommands.failAll(STOPPED);
+        while (!clientCommands.isEmpty()) {
+            clientCommands.remove().future.complete(STOPPED);
+        }
         for (var work = mailbox.poll(); work != null; work = mailbox.poll()) {
             if (work instanceof QueuedCommand queued) {
                 queued.future.complete(STOPPED);
@@ -506,7 +520,14 @@ public final class ControllerEventLoop implements ControllerGateway, AutoCloseab
 
         @Override
         public void run() {
-            receive(this);
+            if (command instanceof ControllerCommand.Attributed(_, var author)) {
+                if (clientCommands.isEmpty()) {
+                    mailbox.add(ControllerEventLoop.this::receiveClientCommand);
+                }
+                clientCommands.add(CommandQueueShare.ownerOf(author), this);
+            } else {
+                receive(this);
+            }
         }
     }
 }
