@@ -93,7 +93,7 @@ final class ShardMemory {
                 "memory for transactional ids in one partition of __transaction_state: "
                         + share.total().describe(owner, "bytes"),
                 "reuse transactional ids, lower transactional.id.expiration.ms, add nodes, or"
-                    + " increase WEIR_HEAP");
+                        + " increase WEIR_HEAP");
     }
 
     /// Returns the largest owner if it may be refused a new id.
