@@ -58,8 +58,11 @@ final class RegisterBrokerDecider {
                         registrationNumber(nodeId, context), failed, acceptsReplicaLimit(context)));
     }
 
+    /// Commands that have waited for a new cluster's first controller are decided just before it
+    /// sets the highest feature level.
     private static boolean acceptsReplicaLimit(DecisionContext context) {
-        return context.image().featureLevel() >= FeatureLevelSet.GROWTH_LEVEL;
+        return !context.image().features().containsKey(FeatureLevelSet.WEIR_VERSION)
+                || context.image().featureLevel() >= FeatureLevelSet.GROWTH_LEVEL;
     }
 
     /// Returns whether the command is a retry or is stale, so that [#decide] would not register a

@@ -100,12 +100,11 @@ class ReconciliationSchedulerTest {
     }
 
     @Test
-    void uncleanElectionInTheBacklogYieldsToTheCleanOne() {
+    void uncleanElectionInTheBacklogConfirmsTheSuccessorOfTheFailedLeader() {
         report(2, 700, 703);
         kill(1);
         log.commitAll();
         var waiting = log.image.topics().findPartitions(state -> state.isLedBy(1)).getFirst();
-        var before = log.image.topics().partition(waiting).orElseThrow();
 
         log.submit(
                 new ControllerCommand.ElectLeaders(
@@ -113,8 +112,8 @@ class ReconciliationSchedulerTest {
         log.commitAll();
 
         assertThat(recovered()).contains(waiting);
-        assertThat(log.image.topics().partition(waiting).orElseThrow().uncleanEpoch())
-                .isEqualTo(before.uncleanEpoch());
+        var after = log.image.topics().partition(waiting).orElseThrow();
+        assertThat(after.uncleanEpoch()).isEqualTo(after.leaderEpoch());
     }
 
     @Test

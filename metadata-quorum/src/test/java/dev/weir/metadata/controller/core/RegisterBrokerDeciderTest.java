@@ -59,6 +59,18 @@ class RegisterBrokerDeciderTest {
     }
 
     @Test
+    void nodeThatWaitsForTheFirstControllerMayRegisterItsReplicaLimit() {
+        var log = new ControllerHarness(ControllerSettings.DEFAULT);
+        log.handle(new ControllerEvent.BecameLeader(log.term, log.image));
+
+        long query = log.submit(new ControllerCommand.GetRegistration(1));
+        log.commitAll();
+
+        var reply = (CommandOutcome.Committed) log.reply(query).orElseThrow();
+        assertThat(reply.result()).isEqualTo(new CurrentRegistration(0, List.of(), true));
+    }
+
+    @Test
     void newIncarnationMustNameCurrentRegistration() {
         // Given: brokers 1 to 3 have registration numbers 1 to 3.
         var context = allLive(ControllerFixtures.live(3));
