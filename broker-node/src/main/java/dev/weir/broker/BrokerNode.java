@@ -406,7 +406,12 @@ public final class BrokerNode implements AutoCloseable {
                         state,
                         stallMonitor::areEventLoopsStalled,
                         source::image,
-                        metadata::readinessFailure));
+                        metadata::readinessFailure,
+                        id ->
+                                data.partitions()
+                                        .find(id)
+                                        .filter(replica -> replica.fault().isEmpty())
+                                        .isPresent()));
         membership = join(data, origins, retention, metadata, stallMonitor, requests);
         var voterChanges = services.voterChanges();
         var ready =

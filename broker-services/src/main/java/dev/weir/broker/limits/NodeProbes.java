@@ -2,14 +2,17 @@
 package dev.weir.broker.limits;
 
 import dev.weir.common.StableConstants;
+import dev.weir.common.TopicIdPartition;
 import dev.weir.metadata.image.ClusterImage;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// Answers the health checks of supervisors and load balancers from this node's own state.
@@ -36,32 +39,37 @@ public final class NodeProbes {
         }
     }
 
-    private record ReplicaCheck(long metadataOffset, Optional<String> failure) {}
+    private record ReplicaCheck(
+            long metadataOffset, Optional<String> failure, List<TopicIdPartition> leaderless) {}
 
     private final int nodeId;
     private final NodeReadiness state;
     private final BooleanSupplier isStalled;
     private final Supplier<ClusterImage> metadata;
     private final Supplier<Optional<String>> quorumFailure;
+    private final Predicate<TopicIdPartition> isReplicaUsable;
     private volatile boolean areListenersOpen;
 
-    /// Cached, because the check visits every reassignment.
+    /// Cached, because the check visits every reassignment and degraded partition.
     private volatile @Nullable ReplicaCheck lastReplicaCheck;
 
     /// @param isStalled whether the event loops are blocked
     /// @param metadata the node's latest metadata image
     /// @param quorumFailure the reason why the metadata quorum cannot rely on this node, if any
+    /// @param isReplicaUsable whether this node has a replica of the partition, without a fault
     public NodeProbes(
             int nodeId,
             NodeReadiness state,
             BooleanSupplier isStalled,
             Supplier<ClusterImage> metadata,
-            Supplier<Optional<String>> quorumFailure) {
+            Supplier<Optional<String>> quorumFailure,
+            Predicate<TopicIdPartition> isReplicaUsable) {
         this.nodeId = nodeId;
         this.state = state;
         this.isStalled = isStalled;
         this.metadata = metadata;
         this.quorumFailure = quorumFailure;
+        this.isReplicaUsable = isReplicaUsable;
     }
 
     /// Records that all listeners accept connections.
@@ -95,10 +103,33 @@ public final class NodeProbes {
         var image = metadata.get();
         var check = lastReplicaCheck;
         if (check == null || check.metadataOffset() != image.offset()) {
-            check = new ReplicaCheck(image.offset(), checkReplicas(image));
+            check =
+                    new ReplicaCheck(
+                            image.offset(), checkReplicas(image), leaderlessSoleReplicas(image));
             lastReplicaCheck = check;
         }
-        return check.failure();
+        if (check.failure().isPresent()) {
+            return check.failure();
+        }
+        // A faulty replica is never elected, and must not keep clients from the node's other
+        // partitions.
+        return failIf(
+                check.leaderless().stream().anyMatch(isReplicaUsable),
+                "partitions of this node are waiting for their leader election");
+    }
+
+    /// A sole replica stays in the ISR during a restart, and may be elected only after its node is
+    /// unfenced.
+    private List<TopicIdPartition> leaderlessSoleReplicas(ClusterImage image) {
+        var topics = image.topics();
+        return topics.degraded().stream()
+                .filter(
+                        id -> {
+                            var partition = topics.partition(id).orElseThrow();
+                            return partition.leader().isEmpty()
+                                    && partition.replicas().equals(List.of(nodeId));
+                        })
+                .toList();
     }
 
     private Optional<String> checkReplicas(ClusterImage image) {

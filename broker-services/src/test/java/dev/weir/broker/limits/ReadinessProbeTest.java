@@ -26,8 +26,9 @@ class ReadinessProbeTest {
     private final NodeReadiness state = new NodeReadiness();
     private ClusterImage image = ClusterImage.EMPTY;
     private boolean isStalled;
+    private boolean isFaulty;
     private final NodeProbes probes =
-            new NodeProbes(1, state, () -> isStalled, () -> image, Optional::empty);
+            new NodeProbes(1, state, () -> isStalled, () -> image, Optional::empty, _ -> !isFaulty);
 
     @BeforeEach
     void register() {
@@ -74,6 +75,25 @@ class ReadinessProbeTest {
                 .contains("1 replica(s) of this node are not in sync");
         assertThat(probes.failure(Probe.LIVENESS)).isEmpty();
         assertThat(probes.isServing()).isTrue();
+    }
+
+    @Test
+    void waitsForTheElectionOfASoleReplicaUnlessItIsFaulty() {
+        var id = UUID.randomUUID();
+        var partition =
+                PartitionState.builder(List.of(1), List.of(new UUID(1, 1)))
+                        .isr(List.of(1))
+                        .leader(OptionalInt.empty())
+                        .build();
+        apply(
+                new BrokerUnfenced(1, 1),
+                new TopicCreated(id, "t"),
+                new PartitionCreated(id, 0, partition));
+        assertThat(probes.failure(Probe.READINESS))
+                .contains("partitions of this node are waiting for their leader election");
+
+        isFaulty = true;
+        assertThat(probes.failure(Probe.READINESS)).isEmpty();
     }
 
     @Test
