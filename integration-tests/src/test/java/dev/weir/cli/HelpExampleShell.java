@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 /// input, starts processes or never ends. The others run in this JVM, which is many times faster.
 final class HelpExampleShell {
 
-    /// What a command reads from standard input.
+    /// The standard input of a command.
     static final String PASSWORD = "correct-horse-battery";
 
     private static final Path BINARY = Path.of("../broker-node/target/weir").toAbsolutePath();

@@ -21,7 +21,7 @@ public record LimitUsage(
     /// The remedy for a limit that is derived from the heap.
     public static final String INCREASE_HEAP = "increase WEIR_HEAP";
 
-    /// What a limit and its use are measured in.
+    /// The unit of a limit and its use.
     @StableConstants
     public enum Unit {
         COUNT,

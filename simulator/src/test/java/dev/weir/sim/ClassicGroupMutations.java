@@ -30,7 +30,7 @@ final class ClassicGroupMutations {
                                     "ClassicRebalance",
                                     "} else if (isComplete) {",
                                     "} else if (isComplete || !sessions.isEmpty()) {")
-                            .withLikelySeed(81));
+                            .withLikelySeed(410));
 
     private ClassicGroupMutations() {}
 }

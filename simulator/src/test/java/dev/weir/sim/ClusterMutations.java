@@ -71,7 +71,7 @@ final class ClusterMutations {
                                     "return end.leaderEpoch() == lastEpoch && fetchOffset <="
                                             + " end.endOffset()",
                                     "return fetchOffset <= logEnd")
-                            .withLikelySeed(1),
+                            .withLikelySeed(5),
                     inReplica(
                             "a new follower truncates its log to its high watermark",
                             "B1 Q",

@@ -16,7 +16,7 @@ final class JournalMutations {
                                     "SegmentedLog",
                                     "Math.min(durableEnd, journaled.flushedEndOffset())",
                                     "durableEnd")
-                            .withLikelySeed(1),
+                            .withLikelySeed(5),
                     inLog(
                             "an entry is replayed into any segment of its name",
                             "CONTENT LOST RECOVERY ALARM",
@@ -54,7 +54,7 @@ final class JournalMutations {
                                     "segment/LogSegment",
                                     "flushJournaled(); if (!sealed) {",
                                     "if (!sealed) {")
-                            .withLikelySeed(20),
+                            .withLikelySeed(18),
                     inLog(
                             "a chunk is reused while its last frame is needed",
                             "LOST ALARM",
@@ -67,7 +67,7 @@ final class JournalMutations {
                                     "journal/JournalReplay",
                                     "checkpoint.isPresent() && missingFrames > 0",
                                     "false")
-                            .withLikelySeed(71),
+                            .withLikelySeed(42),
                     inLog(
                                     "replayed segments are flushed only when their logs are opened",
                                     "LOST RECOVERY",

@@ -45,7 +45,7 @@ final class MistakeMutations {
                                     "EpochSkip",
                                     "state.leaderEpoch() + epochs",
                                     "state.leaderEpoch()")
-                            .withLikelySeed(2335),
+                            .withLikelySeed(1548456),
                     // Logs are compared before an incomplete replica leads (ADR 0046).
                     inReplica(
                                     "a log that has missed a removed tombstone is continued",
@@ -67,7 +67,7 @@ final class MistakeMutations {
                                     "compaction/RedundantMarkers",
                                     "previous.isCommit() == marker.isCommit()",
                                     "true")
-                            .withLikelySeed(5));
+                            .withLikelySeed(28));
 
     private MistakeMutations() {}
 }

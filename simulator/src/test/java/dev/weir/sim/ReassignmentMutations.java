@@ -111,7 +111,7 @@ final class ReassignmentMutations {
                                     }
                                     if (rejection.isPresent()) {\
                                     """)
-                            .withLikelySeed(216),
+                            .withLikelySeed(12),
                     inReplica(
                                     "the maximal ISR drops a replica before its removal",
                                     "Q",
@@ -124,7 +124,7 @@ final class ReassignmentMutations {
                                                     || node != (int) committed.replicaIds().getFirst())
                                             .toList()),\
                                     """)
-                            .withLikelySeed(6),
+                            .withLikelySeed(4),
                     inController(
                                     "cancels without a live original replica in the ISR",
                                     "K5",
@@ -159,7 +159,7 @@ final class ReassignmentMutations {
                                     APPLIER,
                                     "assigned.addAll(removed);",
                                     "")
-                            .withLikelySeed(4));
+                            .withLikelySeed(1));
 
     private ReassignmentMutations() {}
 }

@@ -31,7 +31,7 @@ final class TransactionMutations {
                                     "ProducerParticipation",
                                     "next.epoch() < minEpoch",
                                     "false")
-                            .withLikelySeed(7),
+                            .withLikelySeed(5),
                     // Redpanda 6018.
                     new Mutation(
                                     "a transactional batch is acknowledged before it is replicated",
@@ -47,7 +47,7 @@ final class TransactionMutations {
                                     "ShardContext",
                                     "needsProof && records.isEmpty()",
                                     "false")
-                            .withLikelySeed(171),
+                            .withLikelySeed(192),
                     // KAFKA-18575.
                     inReplica(
                                     "a batch of the next transaction is appended before the marker",
@@ -88,7 +88,7 @@ final class TransactionMutations {
                                     "CoordinatorLog",
                                     "runAfter(RETRY_MS, () -> appendFrom(records, from));",
                                     "runAfter(RETRY_MS, () -> {});")
-                            .withLikelySeed(2),
+                            .withLikelySeed(28),
                     // KAFKA-9144.
                     inLog(
                                     "a producer with an open transaction expires",
@@ -122,7 +122,7 @@ final class TransactionMutations {
                                     "producer/ProducerStates",
                                     "endOffset <= transactions.lastChangeOffset()",
                                     "false")
-                            .withLikelySeed(172),
+                            .withLikelySeed(51),
                     // KAFKA-5196.
                     inLog(
                                     "an aborted record replaces the committed one",
@@ -150,7 +150,7 @@ final class TransactionMutations {
                                     "compaction/CompactionTask",
                                     "new Pass(scannedEndOffset",
                                     "new Pass(parameters.segments().getLast().endOffset()")
-                            .withLikelySeed(10),
+                            .withLikelySeed(29),
                     // KAFKA-17507.
                     inCoordinator(
                                     "a group acknowledges an outcome before its offsets are"
@@ -204,7 +204,7 @@ final class TransactionMutations {
                                     "LegacyProtocol",
                                     "decisions.restartTimeout();",
                                     "decisions.state();")
-                            .withLikelySeed(17),
+                            .withLikelySeed(21),
                     inTransaction(
                                     "a release names the leader epoch instead of the registration",
                                     "X1 H",
@@ -220,7 +220,7 @@ final class TransactionMutations {
                                     "TransactionalIdCoordinator",
                                     "boolean isReady = participants.areOutcomesVisible(state())",
                                     "boolean isReady = true")
-                            .withLikelySeed(4),
+                            .withLikelySeed(17),
                     inReplica(
                                     "a new leader reports a last stable offset at once",
                                     "S",

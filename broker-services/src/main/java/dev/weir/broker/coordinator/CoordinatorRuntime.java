@@ -70,7 +70,7 @@ public final class CoordinatorRuntime<
             Consumer<F> sender,
             long sweepIntervalMs) {}
 
-    /// What the runtimes of a [CoordinatorPool] have in common.
+    /// The state that the runtimes of a [CoordinatorPool] share.
     ///
     /// @param onActivity called on a runtime's thread soon after its shards may have changed
     record Shared(

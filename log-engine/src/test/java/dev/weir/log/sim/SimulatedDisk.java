@@ -164,11 +164,7 @@ public final class SimulatedDisk implements Disk {
     @Override
     public synchronized boolean exists(Path path) {
         checkNotCrashed();
-        try {
-            return node(path) != null;
-        } catch (LogException.MissingFileException _) {
-            return false;
-        }
+        return find(path).isPresent();
     }
 
     @Override
@@ -351,6 +347,10 @@ public final class SimulatedDisk implements Disk {
     }
 
     private Inode node(Path path) {
+        return find(path).orElseThrow(() -> new LogException.MissingFileException(path));
+    }
+
+    private Optional<Inode> find(Path path) {
         if (!path.isAbsolute()) {
             throw new IllegalArgumentException("the path is not absolute: " + path);
         }
@@ -358,11 +358,11 @@ public final class SimulatedDisk implements Disk {
         for (var part : path.normalize()) {
             var next = at instanceof DirectoryInode d ? d.entries.get(part.toString()) : null;
             if (next == null) {
-                throw new LogException.MissingFileException(path);
+                return Optional.empty();
             }
             at = next;
         }
-        return at;
+        return Optional.of(at);
     }
 
     /// Sets the result of [Volume#isBusy].

@@ -94,7 +94,7 @@ final class TransactionalIdTable {
         }
     }
 
-    /// What an id is charged, and the producer ids under which it is indexed.
+    /// The memory charged for an id, and the producer ids under which it is indexed.
     private record Footprint(
             ResourceOwner owner, long heapBytes, long storedBytes, Set<Long> producerIds) {
         static final Footprint NONE = new Footprint(ResourceOwner.UNKNOWN, 0, 0, Set.of());
