@@ -23,9 +23,9 @@ import java.util.function.BinaryOperator;
         name = "limits",
         description = {
             "Shows each limit, how much of it is in use, and how to raise it. The table shows each"
-                + " limit on the node that is closest to it. JSON has all nodes.",
+                    + " limit on the node that is closest to it. JSON has all nodes.",
             "'weir cluster health' warns at 80%% of a monitored limit. The others are for caches"
-                + " and buffers, which may be full in normal use; see docs/guides/limits.md."
+                    + " and buffers, which may be full in normal use; see docs/guides/limits.md."
         },
         footer = {
             "",

@@ -78,7 +78,7 @@ final class UserCommand extends Subcommand.Group {
                 "Examples:",
                 "  weir user set-password alice",
                 "  WEIR_PROFILE=users/alice weir user set-password alice --current-password-file"
-                    + " old",
+                        + " old",
                 "  weir user set-password billing --password-file /run/secrets/billing"
             })
     static final class SetPassword extends AbstractUserCommand {

@@ -66,7 +66,7 @@ class ClusterLimitsTest {
                     .contains(
                             "weir_limit_used{limit=\"group-configs\",unit=\"count\"} 1.0",
                             "weir_limit_capacity{limit=\"client-connections\",unit=\"count\"}"
-                                + " 50.0");
+                                    + " 50.0");
 
             run("cluster config --config group.configs.max=2", address).succeeded();
 

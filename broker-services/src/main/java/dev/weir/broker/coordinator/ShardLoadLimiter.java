@@ -76,6 +76,6 @@ public final class ShardLoadLimiter {
                                         String.join(" and ", new TreeSet<>(refused.values())),
                                         limitBytes),
                         "Start the nodes that are down. Otherwise increase WEIR_HEAP, or add nodes"
-                            + " and run 'weir cluster balance'."));
+                                + " and run 'weir cluster balance'."));
     }
 }

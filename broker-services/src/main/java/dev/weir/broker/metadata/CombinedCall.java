@@ -39,7 +39,7 @@ final class CombinedCall {
                     new CommandRejection(
                             Code.BUSY,
                             "the change was not sent, because the controller did not confirm an"
-                                + " earlier one; retry it"),
+                                    + " earlier one; retry it"),
                     0);
 
     private final CommandCombiner.Sender sender;

@@ -71,12 +71,12 @@ public enum NodeMetric {
             "weir_limit_used",
             "gauge",
             "Use of each limit that `weir cluster limits` shows for this node, by `limit` and"
-                + " `unit` (`count` or `bytes`)."),
+                    + " `unit` (`count` or `bytes`)."),
     LIMIT_CAPACITY(
             "weir_limit_capacity",
             "gauge",
             "The value of `weir_limit_used` at which the limit takes effect, with the same"
-                + " labels."),
+                    + " labels."),
     GROUP_MEMORY_USED(
             "weir_group_memory_used_bytes",
             "gauge",

@@ -27,8 +27,8 @@ public enum RefusalCause {
     INVALID_RECORD("the peer sent invalid TLS data after the handshake"),
     CONNECTION_LIMIT(
             "the listener or the user has too many connections; see 'weir cluster limits', and"
-                + " increase max.connections, ulimit -n or WEIR_HEAP (HTTP listeners accept"
-                + " 1,024)"),
+                    + " increase max.connections, ulimit -n or WEIR_HEAP (HTTP listeners accept"
+                    + " 1,024)"),
     /// Not logged, because health probes that keep their connections cause this all the time.
     LOGIN_TIMEOUT("the peer did not log in within 10 seconds"),
     UNAUTHENTICATED_LIMIT("too many connections have not logged in, and a newer one replaced it"),

@@ -88,9 +88,9 @@ public final class TransactionMonitor {
                             "the transaction coordinator holds %d transactional ids, and has no memory for new ones of %s"
                                     .formatted(statistics.idCount(), owner),
                             "Find the application that creates them with 'weir transaction list',"
-                                + " and make it reuse its ids. Otherwise lower"
-                                + " transactional.id.expiration.ms, add nodes, or increase"
-                                + " WEIR_HEAP."));
+                                    + " and make it reuse its ids. Otherwise lower"
+                                    + " transactional.id.expiration.ms, add nodes, or increase"
+                                    + " WEIR_HEAP."));
         } else {
             problems.clear(HealthCode.TRANSACTIONAL_IDS_AT_LIMIT);
         }

@@ -352,7 +352,7 @@ public final class ConfigKeys {
                     false,
                     Set.of(ConfigKey.Level.CLUSTER),
                     "The number of consumer groups that may have a configuration of their own,"
-                        + " which every node holds in memory. Super users may exceed it.");
+                            + " which every node holds in memory. Super users may exceed it.");
 
     /// The limit of a node's catch-up traffic in each direction.
     public static final ConfigKey REPLICA_CATCHUP_BYTES_PER_SECOND =

@@ -21,7 +21,7 @@ final class ReplicaLimitValidator {
 
     private static final String RESTART_REMEDY =
             "; a node's limit follows its heap only if it has started since 'weir cluster upgrade"
-                + " --finalize'";
+                    + " --finalize'";
 
     private ReplicaLimitValidator() {}
 
