@@ -59,7 +59,6 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Gatherers;
 
 /// Manages one data directory: its file lock, its identity, its journal, the recovery points of its
 /// partition logs, and the limits on open files, memory mappings and preallocated space that those
@@ -80,9 +79,6 @@ public final class LogDirectory implements AutoCloseable {
     /// The descriptors that journaled segments leave for other files, unless that is more than
     /// half.
     private static final int UNJOURNALED_FILES = 1_024;
-
-    /// Limits the threads and descriptors that a checkpoint uses to write epoch histories.
-    private static final int MAX_CONCURRENT_EPOCH_WRITES = 128;
 
     private final FailStopDisk failStop;
     private final PooledDisk disk;
@@ -731,11 +727,6 @@ public final class LogDirectory implements AutoCloseable {
         isVolumeBusy = isVolumeBusy && volume.orElseThrow().isBusy();
         disk.closeUnused();
         context.mmapBudget().dropUnused();
-        logs.stream()
-                .map(PartitionLog::dueEpochWrite)
-                .<Runnable>mapMulti(Optional::ifPresent)
-                .gather(Gatherers.windowFixed(MAX_CONCURRENT_EPOCH_WRITES))
-                .forEach(disk::runSharingFlushes);
         var changed = withNewRecoveryPoint(logs);
         var unflushed = firstRecoveryPoints(changed);
         flushEpochs(unflushed);

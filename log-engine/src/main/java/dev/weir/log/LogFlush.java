@@ -5,6 +5,7 @@ import dev.weir.log.compaction.CompactionCheckpoint;
 import dev.weir.log.disk.Disk;
 import dev.weir.log.epoch.LeaderEpochHistory;
 import dev.weir.log.journal.Journal;
+import dev.weir.log.journal.JournalEntry;
 import dev.weir.log.recovery.LogMetadataFileWriter;
 import dev.weir.log.segment.PartitionFiles;
 import dev.weir.log.segment.SegmentFlush;
@@ -95,12 +96,15 @@ final class LogFlush implements FlushTicket {
     /// Runs the flushes that the journal accepts, and returns the others, which have not run.
     static List<FlushTicket> runInJournal(List<FlushTicket> tickets, Journal journal) {
         var eligible = new ArrayList<LogFlush>(tickets.size());
-        var entries = new ArrayList<SegmentFlush>(tickets.size());
+        var entries = new ArrayList<JournalEntry>(tickets.size());
         for (var ticket : tickets) {
             var flush = (LogFlush) ticket;
             if (flush.scope.canJournal()) {
                 eligible.add(flush);
-                entries.add(flush.scope.parts().getFirst());
+                entries.add(
+                        new JournalEntry(
+                                flush.scope.parts().getFirst(),
+                                flush.stateFiles::storeJournaledEpochs));
             }
         }
         journal.write(entries, index -> eligible.get(index).onJournaled());

@@ -404,11 +404,6 @@ public final class PartitionLog implements AutoCloseable {
         return log.recoveryPoint();
     }
 
-    /// See [SegmentedLog#dueEpochWrite].
-    Optional<Runnable> dueEpochWrite() {
-        return log.dueEpochWrite();
-    }
-
     /// Returns whether the stored recovery point is the log end offset. Thread-safe; blocks while
     /// the checkpoint file is written.
     public boolean isCheckpointed() {

@@ -195,14 +195,6 @@ final class SegmentedLog {
         return Math.min(flushedEndOffset(), stateFiles.storedEpochsEndOffset());
     }
 
-    /// Returns the task that stores the epoch history, if the recovery point waits for it.
-    /// Thread-safe.
-    Optional<Runnable> dueEpochWrite() {
-        return stateFiles.storedEpochsEndOffset() < flushedEndOffset()
-                ? Optional.of(stateFiles::tryStoreJournaledEpochs)
-                : Optional.empty();
-    }
-
     private long flushedEndOffset() {
         long durableEnd = durableEndOffset;
         var journaled = journaledSegment;
@@ -587,6 +579,9 @@ final class SegmentedLog {
                         epochs,
                         pendingSnapshots,
                         canJournalFlush());
+        if (scope.canJournal()) {
+            stateFiles.beforeJournalFlush(epochs, durableEndOffset);
+        }
         if (!compactionFile.isStored()
                 && config.compaction().isEnabled()
                 && OffsetGaps.isSlowToSearch(segments.all())) {
@@ -634,7 +629,6 @@ final class SegmentedLog {
             var part = flush.scope().parts().getFirst();
             part.segment().onJournaled(part);
             journaledSegment = part.segment();
-            stateFiles.onJournaled(generation, flush.scope().epochs(), durableEndOffset);
         } else {
             onFilesFlushed(flush.scope());
         }
@@ -909,7 +903,6 @@ final class SegmentedLog {
     /// @throws LogException if the flush fails
     void flushForClose() {
         if (endOffset == start.offset() || isSmallAndDurable()) {
-            stateFiles.tryStoreJournaledEpochs();
             return;
         }
         sealActiveSegment();

@@ -113,8 +113,8 @@ class ManyLogsFlushCountTest {
         append(1, 3, tickets -> assertThat(directory.journalFlush(tickets)).isEmpty());
         directory.checkpoint();
         crashes.add(disk.crashed(CrashPolicy.none()));
-        directory.journal().release();
         assertThat(logs.getFirst().recoveryPoint()).isEqualTo(1);
+        directory.journal().release();
         crashes.add(disk.crashed(CrashPolicy.none()));
 
         directory.checkpoint();
@@ -128,17 +128,52 @@ class ManyLogsFlushCountTest {
     }
 
     @Test
-    void oneCheckpointStoresTheEpochsOfAllLogs() {
-        restartAfterPowerLoss();
-        logs.forEach(PartitionLog::close);
-        logs = open(directory, 130);
-        append(logs.size(), 1, tickets -> tickets.forEach(FlushTicket::run));
-        append(logs.size(), 3, tickets -> assertThat(directory.journalFlush(tickets)).isEmpty());
+    void salvageKnowsTheStartOfAnEpochOnceTheJournalHasFreedIt() {
+        appendAsGroup(1);
+        // The frame is freed before the log's writer has completed the flush.
+        append(
+                1,
+                3,
+                tickets -> {
+                    assertThat(directory.journalFlush(tickets)).isEmpty();
+                    directory.journal().release();
+                });
+        var crashed = disk.crashed(CrashPolicy.none());
+        var files = fixture.on(crashed).open().files(logs.getFirst().partition());
+        try (var file = crashed.open(files.log(0))) {
+            // Damages the only batch of epoch 3.
+            file.write(logs.getFirst().sizeBytes() - 50, ByteBuffer.allocate(8));
+        }
+
+        assertThat(SalvageableLog.scan(files, 0, () -> {}).summary().epochs())
+                .isEqualTo(LeaderEpochHistory.empty().assign(1, 0).assign(3, 1));
+    }
+
+    @Test
+    void journalKeepsAnEpochUntilThereIsSpaceForItsHistory() {
+        appendAsGroup(1);
+        append(1, 3, directory::journalFlush);
+        rejectEpochWrites();
+
         directory.journal().release();
+        assertThat(directory.journal().statistics().usedBytes()).isPositive();
 
+        disk.inject(_ -> new DiskFault.None());
+        directory.journal().replaceIfLost();
         directory.checkpoint();
+        assertThat(directory.journal().statistics().usedBytes()).isZero();
+        assertThat(logs.getFirst().isCheckpointed()).isTrue();
+    }
 
-        assertThat(logs).allMatch(PartitionLog::isCheckpointed);
+    private void rejectEpochWrites() {
+        disk.inject(
+                operation -> {
+                    if (operation.kind() == Kind.CREATE
+                            && operation.path().toString().contains("leader-epochs")) {
+                        throw new LogException.DiskFullException(operation.path(), 0, null);
+                    }
+                    return new DiskFault.None();
+                });
     }
 
     @Test
@@ -146,15 +181,8 @@ class ManyLogsFlushCountTest {
         appendAsGroup(1);
         append(1, 3, directory::journalFlush);
         var epochs = logs.getFirst().epochs();
+        rejectEpochWrites();
         var restore = logs.getFirst().closeForRestore();
-        disk.inject(
-                operation -> {
-                    if (operation.kind() == Kind.RENAME
-                            && operation.path().toString().contains("leader-epochs")) {
-                        throw new LogException.MissingFileException(operation.path());
-                    }
-                    return new DiskFault.None();
-                });
 
         assertThatThrownBy(restore::run).isInstanceOf(LogException.class);
 
@@ -167,7 +195,6 @@ class ManyLogsFlushCountTest {
     void salvageAddsJournaledEpochToStoredHistory() {
         appendAsGroup(1);
         append(1, 3, directory::journalFlush);
-        directory.journal().release();
         var files = directory.files(logs.getFirst().partition());
         try (var file = disk.open(files.log(0))) {
             // Damages the only batch of epoch 1.
@@ -182,13 +209,13 @@ class ManyLogsFlushCountTest {
     void epochsOfDeletedLogAreNotWrittenForItsSuccessor() {
         appendAsGroup(1);
         append(1, 3, directory::journalFlush);
-        directory.journal().release();
-        var write = logs.getFirst().dueEpochWrite().orElseThrow();
+        rejectEpochWrites();
         var partition = logs.getFirst().partition();
         directory.delete(partition);
         directory.files(partition).create();
+        disk.inject(_ -> new DiskFault.None());
 
-        write.run();
+        directory.journal().release();
 
         assertThat(directory.files(partition).readEpochs()).isEmpty();
     }

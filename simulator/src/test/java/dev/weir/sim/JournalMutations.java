@@ -27,7 +27,7 @@ final class JournalMutations {
                             "frames are freed before their segments are flushed",
                             "LOST ALARM",
                             "journal/Journal",
-                            "contents.beginFlush().flushJournaled();",
+                            "contents.beginFlush().flushToLog();",
                             "var _ = contents.beginFlush();"),
                     inLog(
                             "a flush counts although the previous one has failed",

@@ -5,7 +5,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.log.LogException;
 import dev.weir.log.disk.Disk;
-import dev.weir.log.segment.SegmentFlush;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -122,7 +121,7 @@ public final class Journal {
     ///   segment's files and all its earlier batches must be durable.
     /// @param onDurable receives the index of each entry that has become durable. The others were
     ///   refused. After an I/O error, a flush of their own files reports it.
-    public void write(List<SegmentFlush> entries, IntConsumer onDurable) {
+    public void write(List<JournalEntry> entries, IntConsumer onDurable) {
         boolean wasIntact = !isRetired;
         writeLock.lock();
         try {
@@ -151,14 +150,14 @@ public final class Journal {
     /// @param accepted receives the indexes of the entries that were written
     /// @return the index of the first entry that is neither written nor refused
     @GuardedBy("writeLock")
-    private int writeFrame(List<SegmentFlush> entries, int from, List<Integer> accepted) {
+    private int writeFrame(List<JournalEntry> entries, int from, List<Integer> accepted) {
         var target = fileWithSpaceFor(entries.get(from));
         if (target == null) {
             return entries.size();
         }
         var frame = emptyFrame(target.remainingBytes());
         var indexes = new ArrayList<Integer>();
-        var added = new ArrayList<SegmentFlush>();
+        var added = new ArrayList<JournalEntry>();
         int freeSegments = maxSegments - contents.segmentCount();
         int next = from;
         for (; next < entries.size() && sizeOf(entries.get(next)) <= frame.remaining(); next++) {
@@ -175,13 +174,13 @@ public final class Journal {
         return next;
     }
 
-    private static int sizeOf(SegmentFlush entry) {
-        return JournalFrame.ENTRY_HEADER_BYTES + entry.unflushedBytes();
+    private static int sizeOf(JournalEntry entry) {
+        return JournalFrame.ENTRY_HEADER_BYTES + entry.batches().unflushedBytes();
     }
 
     /// Returns the file, positioned where a frame with this entry fits, or null if it has no space.
     @GuardedBy("writeLock")
-    private @Nullable JournalFile fileWithSpaceFor(SegmentFlush entry) {
+    private @Nullable JournalFile fileWithSpaceFor(JournalEntry entry) {
         if (!isWritable || isRetired || refusedEntries.sum() < retryAtRefusedEntries) {
             return null;
         }
@@ -214,11 +213,14 @@ public final class Journal {
         return frameBuffer.clear().limit(maxBytes).position(JournalFrame.HEADER_BYTES);
     }
 
-    private static boolean tryAdd(SegmentFlush entry, ByteBuffer frame) {
+    private static boolean tryAdd(JournalEntry entry, ByteBuffer frame) {
         int start = frame.position();
         JournalFrame.putEntryHeader(
-                frame, entry.segment().identity(), entry.startPosition(), entry.unflushedBytes());
-        if (entry.tryCopyBatches(frame)) {
+                frame,
+                entry.segment().identity(),
+                entry.batches().startPosition(),
+                entry.batches().unflushedBytes());
+        if (entry.batches().tryCopyBatches(frame)) {
             return true;
         }
         frame.position(start);
@@ -226,7 +228,7 @@ public final class Journal {
     }
 
     @GuardedBy("writeLock")
-    private boolean tryAppend(JournalFile target, ByteBuffer frame, List<SegmentFlush> entries) {
+    private boolean tryAppend(JournalFile target, ByteBuffer frame, List<JournalEntry> entries) {
         try {
             int bytes = target.append(frame, contents.nextSequence());
             if (bytes > 0 && !target.isAt(disk, directory.resolve(JournalFile.NAME))) {
@@ -295,7 +297,7 @@ public final class Journal {
 
     @GuardedBy("checkpointLock")
     private void flushOldestSegment() {
-        contents.beginFlush().flushJournaled();
+        contents.beginFlush().flushToLog();
         contents.onFlushed();
     }
 
@@ -305,7 +307,7 @@ public final class Journal {
                 .<Runnable>map(
                         entry ->
                                 () -> {
-                                    entry.flushJournaled();
+                                    entry.flushToLog();
                                     contents.onFlushedUpTo(entry);
                                 })
                 .gather(Gatherers.windowFixed(MAX_GROUP_SIZE))

@@ -2,7 +2,6 @@
 package dev.weir.log.journal;
 
 import dev.weir.log.segment.LogSegment;
-import dev.weir.log.segment.SegmentFlush;
 
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +17,7 @@ final class JournalBypass {
     private int consecutiveEntries;
 
     /// Records an entry that has been written to the journal.
-    void onEntry(SegmentFlush entry) {
+    void onEntry(JournalEntry entry) {
         var segment = entry.segment();
         if (!segment.equals(lastSegment)) {
             if (lastSegment != null) {

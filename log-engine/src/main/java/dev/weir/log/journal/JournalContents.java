@@ -2,7 +2,6 @@
 package dev.weir.log.journal;
 
 import dev.weir.log.segment.LogSegment;
-import dev.weir.log.segment.SegmentFlush;
 
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +21,7 @@ final class JournalContents {
     /// @param writtenBytes the number of bytes that were written to the journal before that frame
     /// @param round the number of checkpoint rounds before that frame
     /// @param latest the last entry
-    record PendingFlush(long firstSequence, long writtenBytes, long round, SegmentFlush latest) {}
+    record PendingFlush(long firstSequence, long writtenBytes, long round, JournalEntry latest) {}
 
     /// In the order of their first frames.
     private final SequencedMap<LogSegment, PendingFlush> pending = new LinkedHashMap<>();
@@ -39,7 +38,7 @@ final class JournalContents {
     }
 
     /// Records that the frame [#nextSequence] is durable.
-    synchronized void onFrame(List<SegmentFlush> entries, int frameBytes) {
+    synchronized void onFrame(List<JournalEntry> entries, int frameBytes) {
         for (var entry : entries) {
             var before = pending.get(entry.segment());
             pending.put(
@@ -78,7 +77,7 @@ final class JournalContents {
 
     /// Takes the [#oldest] flush, which must exist. Its frames stay needed until [#onFlushed], and
     /// later entries of its segment need another flush.
-    synchronized SegmentFlush beginFlush() {
+    synchronized JournalEntry beginFlush() {
         if (running == null) {
             running = pending.pollFirstEntry().getValue();
         }
@@ -86,16 +85,19 @@ final class JournalContents {
     }
 
     /// Returns the last entry of each segment that waits for a flush.
-    synchronized List<SegmentFlush> latestEntries() {
+    synchronized List<JournalEntry> latestEntries() {
         return pending.values().stream().map(PendingFlush::latest).toList();
     }
 
     /// Records a flush of an entry's segment. If the segment has a later entry, all its frames stay
     /// needed.
-    synchronized void onFlushedUpTo(SegmentFlush entry) {
+    synchronized void onFlushedUpTo(JournalEntry entry) {
         pending.computeIfPresent(
                 entry.segment(),
-                (_, flush) -> flush.latest().end().equals(entry.end()) ? null : flush);
+                (_, flush) ->
+                        flush.latest().batches().end().equals(entry.batches().end())
+                                ? null
+                                : flush);
     }
 
     synchronized void onFlushed() {

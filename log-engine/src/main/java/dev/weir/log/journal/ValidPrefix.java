@@ -39,8 +39,8 @@ record ValidPrefix(int endPosition, long endOffset, int leaderEpoch) {
     }
 
     /// Returns the part of an entry that directly follows these batches, by position and offset, in
-    /// the same leader epoch. The first batch of an epoch is never journaled, and one leader gives
-    /// an offset to only one record.
+    /// the same leader epoch. One leader gives an offset to only one record, whereas a batch of a
+    /// new epoch could belong to another segment of this name.
     Optional<JournalFrame.Entry> continuationIn(JournalFrame.Entry entry) {
         var batches = entry.batches();
         for (int index = 0; index < batches.limit(); ) {

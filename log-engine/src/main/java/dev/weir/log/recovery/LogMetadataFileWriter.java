@@ -28,6 +28,8 @@ public final class LogMetadataFileWriter {
     /// The number of recent snapshots to keep. Older ones would only speed up a deep truncation.
     private static final int RETAINED_SNAPSHOTS = 3;
 
+    private static final long CLOSED = -1;
+
     private final PartitionFiles files;
     private final LongSupplier logStartOffset;
     private final Supplier<AbortedIndex> aborted;
@@ -35,11 +37,10 @@ public final class LogMetadataFileWriter {
     private long generation;
     private volatile LeaderEpochHistory writtenEpochs;
 
-    /// An epoch history whose newest batches became durable in the journal, without its file.
+    /// An epoch history whose newest batches may be durable in the journal, without its file.
     ///
     /// @param storedEndOffset a batch boundary below which the file is complete
-    private record JournaledEpochs(
-            long generation, LeaderEpochHistory epochs, long storedEndOffset) {}
+    private record JournaledEpochs(LeaderEpochHistory epochs, long storedEndOffset) {}
 
     private final AtomicReference<@Nullable JournaledEpochs> journaled = new AtomicReference<>();
 
@@ -100,23 +101,27 @@ public final class LogMetadataFileWriter {
         }
     }
 
-    /// Drops all later writes, because another log may use the directory's name.
+    /// Stores the journaled epochs if possible, and drops all later writes, because another log may
+    /// use the directory's name.
     public void close() {
-        beginGeneration(-1);
+        try {
+            storeJournaledEpochs();
+        } catch (LogException _) {
+            // The recovery point stays below the new epoch, so recovery reads it from the batches.
+        }
+        beginGeneration(CLOSED);
     }
 
-    /// Records that the batches from `fromOffset` on are durable in the journal. The log's writer
-    /// calls it before it raises the durable end offset. Does not block.
+    /// Records that the batches from `fromOffset` on are about to be offered to the journal. Called
+    /// by the log's writer. Does not block.
     ///
     /// @param epochs the history that includes those batches
-    public void onJournaled(long flushGeneration, LeaderEpochHistory epochs, long fromOffset) {
+    public void beforeJournalFlush(LeaderEpochHistory epochs, long fromOffset) {
         var before = journaled.get();
         if (!epochs.equals(before == null ? writtenEpochs : before.epochs())) {
             journaled.set(
                     new JournaledEpochs(
-                            flushGeneration,
-                            epochs,
-                            before == null ? fromOffset : before.storedEndOffset()));
+                            epochs, before == null ? fromOffset : before.storedEndOffset()));
         }
     }
 
@@ -127,31 +132,30 @@ public final class LogMetadataFileWriter {
         return pending == null ? Long.MAX_VALUE : pending.storedEndOffset();
     }
 
-    /// Writes the history of [#onJournaled], if there is one. Durable on return, unless space,
-    /// descriptors or the directory are missing; the call can then be repeated.
-    public void tryStoreJournaledEpochs() {
+    /// Writes the history of [#beforeJournalFlush], unless it is stored or the log is closed.
+    /// Durable on return. After a lack of space or descriptors, the call can be repeated.
+    public void storeJournaledEpochs() {
+        if (journaled.get() == null) {
+            return;
+        }
         lock.lock();
         try {
-            storeJournaledEpochs();
-        } catch (LogException.DiskFullException
-                | LogException.ResourcesExhaustedException
-                | LogException.MissingFileException _) {
-            // The recovery point stays below the new epoch meanwhile.
+            var pending = journaled.get();
+            if (pending != null && generation != CLOSED) {
+                // A flush may have written a newer history, and not synced the directory yet.
+                var newest =
+                        pending.epochs().latestEpoch().orElse(-1)
+                                        >= writtenEpochs.latestEpoch().orElse(-1)
+                                ? pending.epochs()
+                                : writtenEpochs;
+                files.writeEpochs(newest);
+                writtenEpochs = newest;
+                journaled.compareAndSet(pending, null);
+            }
+        } catch (LogException.MissingFileException _) {
+            // Another process has deleted the directory. Restoring the log writes the history.
         } finally {
             lock.unlock();
-        }
-    }
-
-    private void storeJournaledEpochs() {
-        var pending = journaled.get();
-        // Otherwise a truncation or a flush is about to write a newer history.
-        if (pending != null
-                && pending.generation() == generation
-                && pending.epochs().latestEpoch().orElse(-1)
-                        >= writtenEpochs.latestEpoch().orElse(-1)) {
-            files.writeEpochs(pending.epochs());
-            writtenEpochs = pending.epochs();
-            journaled.compareAndSet(pending, null);
         }
     }
 

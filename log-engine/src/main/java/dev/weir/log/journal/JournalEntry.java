@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.log.journal;
+
+import dev.weir.log.segment.LogSegment;
+import dev.weir.log.segment.SegmentFlush;
+
+/// The new batches of one log, which the [Journal] keeps until the log's own files have them.
+///
+/// @param storeEpochs writes the log's leader epoch history if its file lacks an epoch of the
+///   batches. Thread-safe, and durable on return.
+public record JournalEntry(SegmentFlush batches, Runnable storeEpochs) {
+
+    LogSegment segment() {
+        return batches.segment();
+    }
+
+    /// Makes the entry unnecessary. That includes the epochs, because the log's recovery point
+    /// cannot pass an epoch that is not stored, and recovery takes a corrupt batch above that point
+    /// for a torn write. Blocks on disk I/O.
+    void flushToLog() {
+        batches.flushJournaled();
+        storeEpochs.run();
+    }
+}
