@@ -17,9 +17,15 @@ import java.util.stream.IntStream;
 /// Thread-safe.
 public final class ReadBufferPool {
 
-    private static final int SMALLEST_SHIFT = 16;
+    /// Small, because one fetch can hold a single record from each of thousands of partitions.
+    private static final int SMALLEST_SHIFT = 10;
+
     private static final int LARGEST_SHIFT = 21;
+
+    /// Each size class keeps this many idle buffers, or [#POOLED_BYTES_PER_CLASS] if that is more.
     private static final int POOLED_PER_CLASS = 16;
+
+    private static final int POOLED_BYTES_PER_CLASS = 256 << 10;
 
     /// Slow consumers hold their buffers for a long time. Above this total, reads are served from
     /// memory mappings where possible.
@@ -27,7 +33,8 @@ public final class ReadBufferPool {
 
     private final List<ArrayBlockingQueue<ByteBuffer>> sizeClasses =
             IntStream.rangeClosed(SMALLEST_SHIFT, LARGEST_SHIFT)
-                    .mapToObj(_ -> new ArrayBlockingQueue<ByteBuffer>(POOLED_PER_CLASS))
+                    .map(shift -> Math.max(POOLED_PER_CLASS, POOLED_BYTES_PER_CLASS >> shift))
+                    .mapToObj(ArrayBlockingQueue<ByteBuffer>::new)
                     .toList();
     private final AtomicLong borrowedBytes = new AtomicLong();
 
