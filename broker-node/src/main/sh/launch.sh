@@ -10,8 +10,8 @@ off_heap_mib=256
 max_default_heap_mib=8192
 # Below this CPU limit, a node runs without the optimizing compiler; see docs/guides/sizing.md.
 min_optimizing_millicores=250
-# From this heap size, a node uses transparent huge pages; see docs/guides/memory.md.
-min_huge_page_heap_mib=1024
+# From this heap size, a node uses transparent huge pages and a smaller young generation; see docs/guides/memory.md.
+min_large_heap_mib=1024
 
 # Reports a configuration error. For a node, the exit code is EX_CONFIG, which a supervisor can tell from a crash.
 fail() {
@@ -122,9 +122,15 @@ size_server_heap() {
 # Huge pages save CPU time, but make memory resident earlier, which matters for a small heap or a tight limit.
 select_page_size() {
     parse_heap
-    [ "$heap_mib" -ge $min_huge_page_heap_mib ] || return 0
+    [ "$heap_mib" -ge $min_large_heap_mib ] || return 0
     read_limit
     if [ -z "$limit_mib" ] || [ "$limit_mib" -ge $((2 * heap_mib)) ]; then jvm="-XX:+UseTransparentHugePages $jvm"; fi
+}
+
+# A young collection stops the node for as long as it copies live objects, which are many while thousands of partitions
+# are created or opened. A large heap therefore gives that generation an eighth instead of a third.
+size_young_generation() {
+    if [ "$heap_mib" -ge $min_large_heap_mib ]; then jvm="-XX:NewRatio=7 $jvm"; fi
 }
 
 # A small container has no space for the default heap of the node that 'weir dev' starts beside its own JVM.
@@ -179,6 +185,7 @@ case ${WEIR_JVM_OPTS-} in
         ;;
 esac
 [ $kind = cli ] || select_page_size
+[ $kind = cli ] || size_young_generation
 # The JVM would reuse a closed standard descriptor for the first file that it opens. Open stdin and stdout in the
 # opposite direction instead, so that using them still fails with "Bad file descriptor".
 { true 9<&0; } 2>/dev/null || exec 0>/dev/null

@@ -179,6 +179,15 @@ class LaunchScriptTest {
         assertThat(launch("server").contains("-XX:+UseTransparentHugePages")).isEqualTo(isUsed);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1g, true", "1023m, false"})
+    void largeHeapHasASmallerShareForTheYoungGeneration(String heap, boolean isSmaller)
+            throws Exception {
+        environment.put("WEIR_HEAP", heap);
+
+        assertThat(launch("server").contains("-XX:NewRatio=7")).isEqualTo(isSmaller);
+    }
+
     @Test
     void nodeOfALocalClusterUsesHugePagesForALargeHeap() throws Exception {
         environment.put("WEIR_HEAP", "1g");
