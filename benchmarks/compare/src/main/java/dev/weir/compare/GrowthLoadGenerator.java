@@ -69,7 +69,7 @@ final class GrowthLoadGenerator implements AutoCloseable {
             case RESTART -> partitions.restart(size);
             case KEYS -> compaction.keys(size);
             case UPDATES -> compaction.updates(size);
-            case REPLAY -> replay(size);
+            case REPLAY -> replay(size, bystander);
         };
     }
 
@@ -137,7 +137,9 @@ final class GrowthLoadGenerator implements AutoCloseable {
         };
     }
 
-    private Work replay(int megabytes) throws Exception {
+    private Work replay(int megabytes, PacedProducer bystander) throws Exception {
+        // The producer is live before the replay, so that its latency is not that of its own start.
+        bystander.start();
         session.checkDisk(megabytes * NODES / 1e3);
         clients.createTopic(1);
         long records = megabytes * 1_000_000L / REPLAY_RECORD_BYTES;

@@ -165,6 +165,7 @@ final class GrowthScenario implements Callable<Integer> {
             double cpuBefore = CpuTime.seconds(system.nodePids());
             long startNs = System.nanoTime();
             if (load.hasBystander()) {
+                bystander.resetLatencies();
                 bystander.start();
             }
             work.run(measured);

@@ -32,6 +32,7 @@ final class PacedProducer implements AutoCloseable {
     private final AtomicReference<Exception> failure = new AtomicReference<>();
     private volatile DurationHistogram latencies = new DurationHistogram();
     private long sent;
+    private boolean isStarted;
 
     /// Writes one unmeasured record to each partition, which connects to the leaders.
     PacedProducer(SystemUnderTest system, List<TopicPartition> partitions, int recordsPerSecond) {
@@ -76,7 +77,12 @@ final class PacedProducer implements AutoCloseable {
         latencies = new DurationHistogram();
     }
 
+    /// Starts writing, unless it has started already.
     void start() {
+        if (isStarted) {
+            return;
+        }
+        isStarted = true;
         long startNs = System.nanoTime();
         send(startNs);
         timer.scheduleAtFixedRate(

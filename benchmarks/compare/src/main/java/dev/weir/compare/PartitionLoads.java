@@ -25,6 +25,9 @@ final class PartitionLoads {
     private static final int BUSY_RECORDS_PER_SECOND = 1_000;
     private static final int IDLE_MS = 30_000;
 
+    /// Covers the work that follows the last write: the first scrub and the closing of files.
+    private static final int SETTLE_MS = 120_000;
+
     /// The time for which the producers run before a failure, and again after it.
     private static final int FAILOVER_MARGIN_MS = 10_000;
 
@@ -44,7 +47,7 @@ final class PartitionLoads {
     /// Prepares [GrowthLoad#IDLE].
     Work idle(int partitions) throws Exception {
         createPartitions(partitions);
-        WaitUtils.settle(IDLE_MS);
+        WaitUtils.settle(SETTLE_MS);
         return _ -> WaitUtils.settle(IDLE_MS);
     }
 
