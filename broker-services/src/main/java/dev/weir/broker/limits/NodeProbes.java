@@ -122,13 +122,8 @@ public final class NodeProbes {
     /// unfenced.
     private List<TopicIdPartition> leaderlessSoleReplicas(ClusterImage image) {
         var topics = image.topics();
-        return topics.degraded().stream()
-                .filter(
-                        id -> {
-                            var partition = topics.partition(id).orElseThrow();
-                            return partition.leader().isEmpty()
-                                    && partition.replicas().equals(List.of(nodeId));
-                        })
+        return topics.leaderless().stream()
+                .filter(id -> topics.partition(id).orElseThrow().replicas().equals(List.of(nodeId)))
                 .toList();
     }
 

@@ -65,6 +65,16 @@ public record TopicsImage(
         return byId.values();
     }
 
+    /// Returns the partitions without a leader, in their natural order. Visits the degraded
+    /// partitions, unless the totals show that there is none.
+    public List<TopicIdPartition> leaderless() {
+        return counts.leaders().total() == partitionCount
+                ? List.of()
+                : degraded.stream()
+                        .filter(id -> partition(id).orElseThrow().leader().isEmpty())
+                        .toList();
+    }
+
     /// Returns the partitions whose state passes `filter`, in their natural order. Visits every
     /// partition of the cluster.
     public List<TopicIdPartition> findPartitions(Predicate<PartitionState> filter) {

@@ -29,7 +29,7 @@ final class LogEndReporter {
     /// Updates the set of partitions to report from a newly applied image.
     void onImageApplied(ClusterImage image) {
         var needed = new TreeSet<TopicIdPartition>();
-        for (var id : image.topics().degraded()) {
+        for (var id : image.topics().leaderless()) {
             if (image.topics().partition(id).orElseThrow().needsLogEnd(nodeId)) {
                 needed.add(id);
             }
