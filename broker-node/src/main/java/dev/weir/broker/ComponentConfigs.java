@@ -39,6 +39,9 @@ final class ComponentConfigs {
 
     private static final int MIN_READER_THREADS = 2;
 
+    /// Opening a log mostly waits for small reads.
+    private static final int MIN_RECOVERY_THREADS = 4;
+
     /// The maximum number of concurrent calls on a connection from another node, which may forward
     /// one call for each of its clients' streams.
     private static final int MAX_INTERNAL_CALLS = HeapScale.of(16_384);
@@ -79,7 +82,7 @@ final class ComponentConfigs {
                 config.workerThreads(),
                 Math.max(MIN_READER_THREADS, config.workerThreads()),
                 config.get(BrokerConfigKey.FLUSH_THREADS),
-                config.workerThreads(),
+                Math.max(MIN_RECOVERY_THREADS, config.workerThreads()),
                 PartitionContext.MAX_BATCH_BYTES,
                 config.get(BrokerConfigKey.REPLICA_LAG_TIME_MAX_MS),
                 config.get(BrokerConfigKey.LOG_RETENTION_CHECK_INTERVAL_MS),

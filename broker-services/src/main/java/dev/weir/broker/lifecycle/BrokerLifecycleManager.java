@@ -8,6 +8,7 @@ import dev.weir.broker.lifecycle.core.RecentWrites;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogException;
 import dev.weir.mailbox.NamedThreadFactory;
+import dev.weir.mailbox.ScanPacer;
 import dev.weir.metadata.controller.BrokerSession;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.ControllerCommand.LogEnd;
@@ -26,6 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -58,7 +60,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     /// The timer resolution while the state machine is waiting for something.
     private static final long TICK_MS = 25;
 
-    private static final long FAULT_CHECK_INTERVAL_MS = 500;
+    private static final long SCAN_INTERVAL_MS = 500;
 
     /// A flush that takes longer counts as hung. Leaders that wait for this node's acknowledgements
     /// should proceed without it long before it would count as lagging.
@@ -67,11 +69,13 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     private final BrokerLifecycle lifecycle;
     private final BrokerContext node;
     private final RecentWrites recentWrites = new RecentWrites();
+    private final ScanPacer scanPacer = new ScanPacer();
     private final ScheduledThreadPoolExecutor executor;
     private final CompletableFuture<Void> live = new CompletableFuture<>();
     private final CompletableFuture<Integer> leadersMoved = new CompletableFuture<>();
     private @Nullable BrokerSession session;
     private SortedMap<TopicIdPartition, ReplicaFault> faults = new TreeMap<>();
+    private List<TopicIdPartition> writtenPartitions = List.of();
     private @Nullable Future<?> nextTick;
     private @Nullable Thread noticeThread;
     private long nextTickMs;
@@ -79,7 +83,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     /// The stall state that was last logged.
     private boolean isStalled;
 
-    private long lastFaultCheckNs = System.nanoTime();
+    private long lastScanMs = nowMs();
     private boolean hasAppliedImage;
     private boolean isClosing;
 
@@ -145,7 +149,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
                         // The controller must know the faults of the opened logs before this node
                         // is live.
                         hasAppliedImage = true;
-                        checkFaults();
+                        scanPartitions();
                     }
                     step(new LifecycleEvent.ImageApplied(image));
                 });
@@ -202,7 +206,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
 
     private void step(LifecycleEvent event) {
         try {
-            var nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+            var nowMs = nowMs();
             for (var effect : lifecycle.handle(event, nowMs)) {
                 execute(effect);
             }
@@ -222,17 +226,24 @@ public final class BrokerLifecycleManager implements AutoCloseable {
 
     private void tick() {
         nextTick = null;
-        step(new LifecycleEvent.Tick());
-        if (System.nanoTime() - lastFaultCheckNs
-                >= TimeUnit.MILLISECONDS.toNanos(FAULT_CHECK_INTERVAL_MS)) {
-            checkFaults();
+        if (nowMs() - lastScanMs >= SCAN_INTERVAL_MS && scanPacer.isDue(nowMs())) {
+            scanPartitions();
         }
+        step(new LifecycleEvent.Tick());
     }
 
-    private void checkFaults() {
-        lastFaultCheckNs = System.nanoTime();
+    private static long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    }
+
+    /// Finds the faulty and the recently written partitions among the active ones.
+    private void scanPartitions() {
+        lastScanMs = nowMs();
         try {
-            pollFaults();
+            var active = node.partitions().active();
+            pollFaults(active);
+            sampleWrites(active);
+            scanPacer.onScanned(active.size(), lastScanMs, nowMs());
         } catch (RuntimeException | Error e) {
             LOG.error("Failed to check for faulty replicas", e);
         }
@@ -241,7 +252,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     /// Schedules a tick for the next deadline. An earlier tick is harmless and schedules the next
     /// one.
     private void scheduleTick() {
-        var nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+        var nowMs = nowMs();
         var atMs = lifecycle.idleUntilMs().orElse(nowMs + TICK_MS);
         if (isClosing || (nextTick != null && nextTickMs <= atMs)) {
             return;
@@ -267,10 +278,10 @@ public final class BrokerLifecycleManager implements AutoCloseable {
 
     /// Polls the active replicas for faults, which detects every failure and recovery regardless of
     /// its cause.
-    private void pollFaults() {
+    private void pollFaults(Collection<Partition> active) {
         var current = new TreeMap<TopicIdPartition, ReplicaFault>();
         var stalled = updateStalled();
-        for (var partition : node.partitions().active()) {
+        for (var partition : active) {
             var fault = partition.fault();
             if (fault.isPresent()) {
                 current.put(partition.id(), toReplicaFault(fault.get()));
@@ -393,18 +404,18 @@ public final class BrokerLifecycleManager implements AutoCloseable {
                             node.isClockUnreliable().getAsBoolean(),
                             node.eventLoopStallMs().getAsLong(),
                             node.gcPressure().get(),
-                            writtenPartitions()));
+                            writtenPartitions));
         }
     }
 
-    private List<TopicIdPartition> writtenPartitions() {
-        long nowMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
-        for (var partition : node.partitions().active()) {
+    private void sampleWrites(Collection<Partition> active) {
+        long nowMs = nowMs();
+        for (var partition : active) {
             if (partition instanceof LocalPartition open) {
                 recentWrites.sample(open.id(), open.log().logEndOffset(), nowMs);
             }
         }
-        return recentWrites.report(nowMs);
+        writtenPartitions = recentWrites.report(nowMs);
     }
 
     private SortedMap<TopicIdPartition, LogEnd> logEnds(SortedSet<TopicIdPartition> partitions) {

@@ -27,11 +27,11 @@ import dev.weir.log.journal.TornJournalMarker;
 import dev.weir.log.segment.SegmentFileNames;
 import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.mailbox.PeriodicTask;
+import dev.weir.mailbox.ScanPacer;
 import dev.weir.replica.Clocks;
 import dev.weir.replica.CompactionScheduler;
 import dev.weir.replica.FlushScheduler;
 import dev.weir.replica.JournalQueue;
-import dev.weir.replica.Partition;
 import dev.weir.replica.clock.ClockMonitor;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
@@ -146,6 +146,12 @@ public final class DataDirectory implements AutoCloseable {
     /// Whether the last checkpoint run found no partitions. Accessed only by the checkpoint task.
     private boolean isCheckpointed;
 
+    /// Whether the last checkpoint wrote all its files. Accessed only by the checkpoint task.
+    private boolean isCheckpointComplete;
+
+    private final ScanPacer checkpointPacer = new ScanPacer();
+    private final Clocks clocks;
+
     private final AtomicBoolean confirmed = new AtomicBoolean();
 
     /// Accessed only by the tasks of [#runInBackground].
@@ -163,6 +169,7 @@ public final class DataDirectory implements AutoCloseable {
             LogDirectory directory) {
         this.threads = threads;
         this.ports = environment.ports();
+        this.clocks = environment.clocks();
         this.directory = directory;
         // Use the directory's disk, so that an I/O error on these files fails the directory just as
         // one on a log does.
@@ -748,6 +755,16 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     private void checkpoint() {
+        if (checkpointPacer.isDue(clocks.monotonicMs())) {
+            isCheckpointComplete = writeCheckpoints();
+        }
+        maintenance.onCheckpoint(isCheckpointComplete);
+        runGuarded(this::checkSpace);
+    }
+
+    /// Returns whether all files were written.
+    private boolean writeCheckpoints() {
+        long startMs = clocks.monotonicMs();
         // Set before writing, so that the removal of the last partition is followed by one more
         // checkpoint.
         isCheckpointed = partitions.isEmpty() && partitions.activity().isEmpty();
@@ -757,8 +774,8 @@ public final class DataDirectory implements AutoCloseable {
         boolean isComplete = runGuarded(() -> directory.checkpoint(logs));
         isComplete &= runGuarded(this::checkpointHighWatermarks);
         isComplete &= tryCheckpointReconciledEpochs(active);
-        maintenance.onCheckpoint(isComplete);
-        runGuarded(this::checkSpace);
+        checkpointPacer.onScanned(active.size(), startMs, clocks.monotonicMs());
+        return isComplete;
     }
 
     private synchronized boolean tryCheckpointReconciledEpochs(List<LocalPartition> changed) {
@@ -798,7 +815,7 @@ public final class DataDirectory implements AutoCloseable {
         // cache.
         var clean =
                 startupState.lastShutdown() != LastShutdown.PROCESS_CRASH
-                        || partitions.all().stream().noneMatch(Partition::isUnopened);
+                        || partitions.hasOpenedAllLogs();
         clean &=
                 PartitionShutdown.await(
                         "partitions to finish opening", partitions.closeLazyPartitions());

@@ -63,6 +63,8 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     /// little time and reveals corruption immediately.
     static final int EAGER_OPEN_LIMIT = 200;
 
+    private static final int LOGS_PER_PROGRESS_MESSAGE = 5_000;
+
     private final LogDirectory directory;
     private final PartitionContext context;
     private final Executor recovery;
@@ -139,6 +141,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
     private volatile long registeredOffset = Long.MAX_VALUE;
 
     private volatile boolean hasAppliedImage;
+    private volatile boolean hasCompletedFirstImage;
 
     /// The partitions that had files when the first image was applied.
     @GuardedBy("applyLock")
@@ -293,27 +296,44 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             var opening = apply(change, unverified);
             if (opening.isPresent()) {
                 var activation = afterRemoval(change.id(), opening.get());
-                opened.add(unverified ? activation : activation.thenApply(Activation::runNow));
+                // The node is fenced until all its logs are open. Replicas that started earlier
+                // would
+                // take most of the processor time with timers and attempts to reach outdated
+                // leaders.
+                opened.add(isFirstImage ? activation : activation.thenApply(Activation::runNow));
             }
         }
         TurnBatch.forEach(idleUpdates, Runnable::run);
         idleUpdates.clear();
-        opened.forEach(CompletableFuture::join);
-        if (isFirstImage) {
-            BackgroundLogOpener.start(lazy(), context.threads().delayed());
-        }
+        awaitOpened(opened);
         // Clear the marker before acknowledging any write, because a second post-failure recovery
         // could drop it.
         maybeMarkVerified();
-        if (unverified) {
-            if (!unverifiedLogs.isEmpty()) {
-                LOG.warn(
-                        "{} logs could not be recovered after an I/O error or the loss of the"
-                                + " journal; until they are, every start recovers all logs again",
-                        unverifiedLogs.size());
-            }
-            opened.forEach(activation -> activation.join().runNow());
+        if (unverified && !unverifiedLogs.isEmpty()) {
+            LOG.warn(
+                    "{} logs could not be recovered after an I/O error or the loss of the"
+                            + " journal; until they are, every start recovers all logs again",
+                    unverifiedLogs.size());
         }
+        if (isFirstImage) {
+            opened.forEach(activation -> activation.join().runNow());
+            BackgroundLogOpener.start(lazy(), context.threads().delayed());
+            hasCompletedFirstImage = true;
+        }
+    }
+
+    private void awaitOpened(List<CompletableFuture<Activation>> opened) {
+        for (int count = 1; count <= opened.size(); count++) {
+            opened.get(count - 1).join();
+            if (count % LOGS_PER_PROGRESS_MESSAGE == 0) {
+                LOG.info("Opened {} of {} logs in {}", count, opened.size(), directory.path());
+            }
+        }
+    }
+
+    /// Returns whether this process has tried to open the log of every assigned partition.
+    boolean hasOpenedAllLogs() {
+        return hasCompletedFirstImage && open.values().stream().noneMatch(Partition::isUnopened);
     }
 
     /// Opens a partition once the files of its previous replica are deleted, or that has timed out.

@@ -403,6 +403,26 @@ class DataDirectoryTest {
     }
 
     @Test
+    void stopBeforeTheLogsAreRecoveredDoesNotHideACrash() {
+        var simulated = new SimulatedDisk();
+        var path = Path.of("/data");
+        DataDirectory.format(simulated, path, path.resolve("metadata"), IDENTITY);
+        SimulatedDisk crashed;
+        try (var first = open(simulated, path, BOOT, Clocks.SYSTEM)) {
+            first.onRegistered(1);
+            crashed = simulated.crashed(CrashPolicy.all());
+        }
+
+        try (var stoppedEarly = open(crashed, path, BOOT, Clocks.SYSTEM)) {
+            stoppedEarly.onRegistered(2);
+        }
+
+        try (var rebooted = open(crashed, path, new BootId("boot-2"), Clocks.SYSTEM)) {
+            assertThat(rebooted.startupState().lastShutdown()).isEqualTo(LastShutdown.SYSTEM_CRASH);
+        }
+    }
+
+    @Test
     void removedPartitionIsClosedAndDeleted() {
         try (var directory = formatted()) {
             directory.onRegistered(1);
