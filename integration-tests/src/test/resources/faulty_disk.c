@@ -5,9 +5,10 @@
 //
 //   byte 0      '1' while the fault is active
 //   byte 1..    CALLS FAULT TIMES PATTERN, zero-terminated, for example
-//               "fdatasync,fsync EIO 1 *.log". FAULT is an errno, SHORT, HANG or SLOW
+//               "fdatasync,fsync EIO 1 *.log". FAULT is an errno, NONE, SHORT, HANG or SLOW
 //               (each call takes 0.7 s, one at a time); TIMES 0 means unlimited;
-//               PATTERN must match the whole path, and its * matches slashes too
+//               PATTERN must match the whole path, and its * matches slashes too.
+//               The path of a syncfs is its directory with a trailing slash.
 //   byte 4088   the number of calls that hit the fault, as 8 bytes in native byte order
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -51,6 +52,7 @@ static int is_armed(void) {
 }
 
 static int fault_code(const char *fault) {
+    if (strcmp(fault, "NONE") == 0) return 0;
     if (strcmp(fault, "EIO") == 0) return EIO;
     if (strcmp(fault, "ENOSPC") == 0) return ENOSPC;
     if (strcmp(fault, "EMFILE") == 0) return EMFILE;
@@ -107,8 +109,10 @@ static int fault_at(const char *call, int file) {
     char link[64], path[PATH_MAX];
     if (!is_armed()) return 0;
     snprintf(link, sizeof link, "/proc/self/fd/%d", file);
-    ssize_t length = readlink(link, path, sizeof path - 1);
+    ssize_t length = readlink(link, path, sizeof path - 2);
     if (length < 0) return 0;
+    // A syncfs also flushes the files in its directory, so "directory/*" must match it.
+    if (strcmp(call, "syncfs") == 0) path[length++] = '/';
     path[length] = 0;
     return fault(call, path);
 }
@@ -133,6 +137,19 @@ static int fault_at(const char *call, int file) {
 
 SYNC(fsync)
 SYNC(fdatasync)
+SYNC(syncfs)
+
+// Java's foreign function API looks syncfs up in the C library's handle, which bypasses preloaded libraries.
+void *dlsym(void *handle, const char *name) {
+    static void *(*real)(void *, const char *);
+    // The versions of current systems, and of older ones on x86-64 and AArch64.
+    if (real == NULL) real = dlvsym(RTLD_NEXT, "dlsym", "GLIBC_2.34");
+    if (real == NULL) real = dlvsym(RTLD_NEXT, "dlsym", "GLIBC_2.2.5");
+    if (real == NULL) real = dlvsym(RTLD_NEXT, "dlsym", "GLIBC_2.17");
+    if (handle != RTLD_NEXT && strcmp(name, "syncfs") == 0) return syncfs;
+    // The result depends on the caller's address, which a tail call (-O2) preserves.
+    return real(handle, name);
+}
 
 static size_t write_size(size_t bytes, int code) {
     return code == SHORT_WRITE && bytes > 1 ? bytes / 2 : bytes;

@@ -29,9 +29,10 @@ final class DiskFaultInjector implements ProcessCluster.NodeEnvironment {
     ///
     /// @param calls comma-separated names of system calls; `write` covers all of its variants
     /// @param error an errno name, `SHORT` to write only half of the bytes, `HANG`, or `SLOW` for
-    ///   0.7 s per call, one call at a time
+    ///   0.7 s per call, one call at a time. `NONE` only counts the calls.
     /// @param times how many calls are affected; 0 for all
-    /// @param files a glob for absolute paths, in which `*` also matches slashes
+    /// @param files a glob for absolute paths, in which `*` also matches slashes. The path of a
+    ///   `syncfs` is the data directory with a trailing slash.
     record Fault(String calls, String error, int times, String files) {}
 
     private final Path library;
@@ -46,7 +47,7 @@ final class DiskFaultInjector implements ProcessCluster.NodeEnvironment {
     static DiskFaultInjector compile(Path directory, int nodes) {
         var source = Path.of("src/test/resources/faulty_disk.c").toAbsolutePath().toString();
         var library = directory.resolve("faulty_disk.so");
-        ShellCommand.run("cc", "-shared", "-fPIC", "-O1", "-o", library.toString(), source, "-ldl");
+        ShellCommand.run("cc", "-shared", "-fPIC", "-O2", "-o", library.toString(), source, "-ldl");
         var disks = new DiskFaultInjector(library);
         for (var node = 1; node <= nodes; node++) {
             disks.addControl(node, directory.resolve("fault-" + node));

@@ -17,10 +17,13 @@ import dev.weir.testkit.Latency;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -38,9 +41,16 @@ import java.util.concurrent.CompletionException;
 @Tag("disk-faults")
 @Order(1)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FileSyscallFaultsIT {
 
     private static final int PARTITIONS = 3;
+
+    /// A data directory uses `syncfs` once it has 100 logs.
+    private static final int MANY_PARTITIONS = 120;
+
+    /// The order of tests with many partitions, after which `syncfs` may replace other flushes.
+    private static final int LAST = Integer.MAX_VALUE;
 
     private static final String LOGS = "*/data/*-*-*-*-*/*.log";
     private static final String METADATA = "*/data/metadata/*log*";
@@ -183,7 +193,7 @@ class FileSyscallFaultsIT {
         var faultyFirst = ConnectionConfig.of(node.address() + "," + cluster.bootstrap());
         try (var load = VerifiableWorkload.start(topic, PARTITIONS, faultyFirst)) {
             injectAndAwaitIsrShrink(
-                    node, new Fault("fsync,fdatasync", "HANG", 0, "*/data/*"), topic, load);
+                    node, new Fault("fsync,fdatasync,syncfs", "HANG", 0, "*/data/*"), topic, load);
             disks.clear(node.id());
             finish(topic, load);
         }
@@ -207,14 +217,65 @@ class FileSyscallFaultsIT {
         }
     }
 
+    @Test
+    @Order(LAST)
+    void syncfsErrorTakesDataDirectoryOfflineAndWritesContinue() throws IOException {
+        var node = nonController();
+        var topic = createTopic(MANY_PARTITIONS);
+        try (var load = startWithSyncfsFault(node, "EIO", topic)) {
+            awaitIsrShrink(node, topic, load);
+
+            assertThat(node.terminate()).isZero();
+            var failed = node.dataDir().resolve("failed");
+            assertThat(failed).content().contains("errno 5");
+            Files.delete(failed);
+            restartAndFinish(node, topic, load);
+        }
+    }
+
+    /// The node leaves the ISR only if appends wait for the call, and not just a checkpoint.
+    @Test
+    @Order(LAST)
+    void writesContinueWhileSyncfsHangs() {
+        var node = nonController();
+        var topic = createTopic(MANY_PARTITIONS);
+        try (var load = startWithSyncfsFault(node, "HANG", topic)) {
+            load.awaitMore(5 * MANY_PARTITIONS);
+            load.awaitWritesToEveryPartition();
+            disks.clear(node.id());
+            finish(topic, load);
+        }
+    }
+
+    /// Returns when the first writes to a topic have caused a `syncfs` with the fault.
+    private VerifiableWorkload startWithSyncfsFault(
+            ClusterNodeProcess node, String error, String topic) {
+        // A node avoids syncfs while the machine has much unwritten data.
+        ShellCommand.run("sync", "--file-system", node.dataDir().toString());
+        disks.inject(node.id(), new Fault("syncfs", error, 1, "*/data/*"));
+        var load = VerifiableWorkload.start(topic, MANY_PARTITIONS, cluster.connection());
+        try {
+            awaitCluster("node " + node.id() + " calls syncfs")
+                    .until(() -> disks.hits(node.id()) > 0);
+            return load;
+        } catch (RuntimeException e) {
+            load.close();
+            throw e;
+        }
+    }
+
     private ClusterNodeProcess nonController() {
         return cluster.node(cluster.controller(client) % 3 + 1);
     }
 
     private String createTopic() {
+        return createTopic(PARTITIONS);
+    }
+
+    private String createTopic(int partitions) {
         cluster.awaitServing(client);
         var topic = "topic-" + topics++;
-        cluster.createTopic(client, topic, PARTITIONS);
+        cluster.createTopic(client, topic, partitions);
         return topic;
     }
 
@@ -227,6 +288,10 @@ class FileSyscallFaultsIT {
         disks.inject(node.id(), fault);
         writeThroughOtherNode(node, topic + "-more");
         awaitCluster("a call is affected by " + fault).until(() -> disks.hits(node.id()) > 0);
+        awaitIsrShrink(node, topic, load);
+    }
+
+    private void awaitIsrShrink(ClusterNodeProcess node, String topic, VerifiableWorkload load) {
         // A node whose metadata log hangs keeps reporting the old ISR.
         try (var other = WeirClient.connect(cluster.node(node.id() % 3 + 1).address())) {
             awaitCluster("node " + node.id() + " leaves every ISR")

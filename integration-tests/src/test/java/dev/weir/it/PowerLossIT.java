@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 
 /// Repeatedly cuts the power of one, two or all three nodes while clients write, and checks that no
 /// acknowledged record is lost. `-Dweir.it.cuts=200` increases the number of power losses,
@@ -106,6 +107,49 @@ class PowerLossIT {
                 .as("power losses that discarded unflushed data")
                 .isGreaterThan(POWER_LOSSES / 4);
         assertThat(fullClusterLosses).isPositive();
+    }
+
+    /// From 100 logs on, first flushes, checkpoints and the replay of the journal use `syncfs`.
+    @Test
+    void recordsOfManyPartitionsSurvivePowerLossAfterSyncfs(@TempDir Path directory) {
+        int partitions = 120;
+        var calls = DiskFaultInjector.compile(directory, 3);
+        try (var machines = PowerLossEnvironment.create(directory, 3);
+                var cluster = ProcessCluster.start(directory, 3, combine(machines, calls));
+                var client = cluster.connect()) {
+            var count = new DiskFaultInjector.Fault("syncfs", "NONE", 0, "*");
+            cluster.nodes().forEach(node -> calls.inject(node.id(), count));
+            cluster.createTopic(client, "wide", partitions);
+            // A node avoids syncfs while the machine has much unwritten data.
+            ShellCommand.run("sync", "--file-system", directory.toString());
+            try (var load = VerifiableWorkload.start("wide", partitions, cluster.connection())) {
+                Await.await("every node calls syncfs")
+                        .until(
+                                () ->
+                                        cluster.nodes().stream()
+                                                .allMatch(node -> calls.hits(node.id()) > 0));
+                // The second power loss hits the logs that the first recovery has written.
+                for (var i = 0; i < 2; i++) {
+                    cutPowerOnce(machines, allNodes(cluster), load);
+                    cluster.awaitInSync(client, "wide");
+                    load.awaitWritesToEveryPartition();
+                }
+                load.stopAndVerify();
+            }
+        }
+    }
+
+    private static ProcessCluster.NodeEnvironment combine(
+            PowerLossEnvironment machines, DiskFaultInjector calls) {
+        return new ProcessCluster.LoopbackEnvironment() {
+            @Override
+            public List<String> commandPrefix(int node) {
+                return Stream.concat(
+                                machines.commandPrefix(node).stream(),
+                                calls.commandPrefix(node).stream())
+                        .toList();
+            }
+        };
     }
 
     /// Only some power losses interrupt a write, so the test continues until enough of them have.

@@ -50,7 +50,7 @@ class SlowMachineIT {
     private static final int BUSY_LOOPS = Integer.getInteger("slow.loops", 12);
     private static final List<String> ON_TWO_CORES = List.of("taskset", "-c", "0,1");
     private static final DiskFaultInjector.Fault SLOW_FLUSHES =
-            new DiskFaultInjector.Fault("fdatasync,fsync", "SLOW", 0, "*");
+            new DiskFaultInjector.Fault("fdatasync,fsync,syncfs", "SLOW", 0, "*");
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 6;
 
