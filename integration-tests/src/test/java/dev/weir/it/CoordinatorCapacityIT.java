@@ -4,6 +4,7 @@ package dev.weir.it;
 import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.group.GroupCoordinator;
@@ -11,6 +12,7 @@ import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.transaction.TransactionCoordinator;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
+import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.replica.core.ProducerIdentity;
@@ -56,11 +58,16 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.function.IntFunction;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
 /// Tests that three nodes keep many transactional ids and groups of one client through the failure
@@ -69,18 +76,20 @@ import java.util.stream.IntStream;
 /// The system property `capacity.ids` sets the number of ids, and `capacity.heap` the heap of the
 /// nodes. There is one group for every ten ids. The full size is 500000 with `2g`.
 @Tag("transactions")
-@Timeout(value = 60, unit = TimeUnit.MINUTES)
+@Timeout(value = 1, unit = TimeUnit.DAYS) // TEST_TIMEOUT applies instead.
 class CoordinatorCapacityIT {
     private static final int IDS = Integer.getInteger("capacity.ids", 5_000);
     private static final int GROUPS = IDS / 10;
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 6;
 
-    /// A node runs one coordinator request of a connection at a time, so each request of a round
-    /// has its own connection.
     private static final int IDS_PER_ROUND = 500;
+    private static final int IDS_PER_PROGRESS_LINE = 10_000;
 
-    private static final Map<Integer, List<RawKafkaClient>> CONNECTIONS = new HashMap<>();
+    /// The limit on one wait, during which a node may have to load all ids.
+    private static final Duration WAIT_TIMEOUT = Await.TIMEOUT.plusMillis(IDS);
+
+    private static final Duration TEST_TIMEOUT = Duration.ofMinutes(10).plusMillis(6L * IDS);
 
     @TempDir private static Path directory;
     private static ProcessCluster cluster;
@@ -97,6 +106,11 @@ class CoordinatorCapacityIT {
                 new Route(TOPIC, i -> TRANSACTIONS.partitionOf().applyAsInt(i) % PARTITIONS);
         static final Route OFFSETS =
                 of(GroupCoordinator.OFFSETS_TOPIC, CoordinatorCapacityIT::group);
+
+        /// Returns the partition of a round, which all its indexes share.
+        int partitionOf(List<Integer> round) {
+            return partitionOf.applyAsInt(round.getFirst());
+        }
 
         static Route of(CoordinatorTopic topic, IntFunction<String> key) {
             return new Route(
@@ -142,6 +156,10 @@ class CoordinatorCapacityIT {
 
     @Test
     void idsAndGroupsSurviveAKilledNodeAndARestartOfAll() {
+        assertTimeoutPreemptively(TEST_TIMEOUT, this::writeAndVerify);
+    }
+
+    private void writeAndVerify() {
         createTopics();
         timed("write " + IDS + " ids", () -> run(IDS, List.of(init(), produce(), commit())));
         timed("write " + GROUPS + " groups", () -> run(GROUPS, List.of(commitOffset())));
@@ -323,6 +341,9 @@ class CoordinatorCapacityIT {
                 "list all ids " + phase,
                 () ->
                         awaitCluster("all transactions are complete")
+                                .atMost(WAIT_TIMEOUT)
+                                .pollInterval(Duration.ofMillis(IDS / 100))
+                                .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                                 .untilAsserted(
                                         () -> assertThat(countCommittedIds()).isEqualTo(IDS)));
         assertThat(client.admin().listGroups().size()).isEqualTo(GROUPS);
@@ -357,7 +378,7 @@ class CoordinatorCapacityIT {
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             reader.assign(TOPIC, StartPosition.EARLIEST);
             for (int count = 0; count < IDS; ) {
-                var records = reader.poll(Await.TIMEOUT);
+                var records = reader.poll(WAIT_TIMEOUT);
                 assertThat(records).as("the records after the first %d", count).isNotEmpty();
                 for (var each : records) {
                     seen.set(ByteBuffer.wrap(each.record().valueBytes()).getInt());
@@ -368,74 +389,149 @@ class CoordinatorCapacityIT {
         assertThat(seen.cardinality()).isEqualTo(IDS);
     }
 
-    /// Makes the calls in order for each index below `count`, and repeats those that fail. A round
-    /// has the keys of one coordinator partition, so that its requests share their flushes.
+    /// Makes the calls in order for each index below `count`. Each coordinator node has its own
+    /// thread, so that one works while another waits for a flush.
     private static void run(int count, List<Call<?>> calls) {
-        var byPartition =
-                Comparator.<Integer>comparingInt(
-                        calls.getFirst().route().partitionOf()::applyAsInt);
-        var indexes = IntStream.range(0, count).boxed().sorted(byPartition).toList();
-        try {
-            for (int from = 0; from < count; from += IDS_PER_ROUND) {
-                for (var call : calls) {
-                    var pending = new HashMap<Integer, String>();
-                    indexes.subList(from, Math.min(count, from + IDS_PER_ROUND))
-                            .forEach(i -> pending.put(i, "no response"));
-                    awaitCluster(call.api() + " after " + from + " keys")
-                            .untilAsserted(
-                                    () -> {
-                                        attempt(call, pending);
-                                        assertThat(pending.values().stream().findAny()).isEmpty();
-                                    });
-                }
+        var route = calls.getFirst().route();
+        var partitions =
+                awaitCluster("the leaders of " + route.topic())
+                        .atMost(WAIT_TIMEOUT)
+                        .until(
+                                () -> ProcessCluster.partitions(client, route.topic()),
+                                all -> all.stream().allMatch(each -> each.leader().isPresent()));
+        var byLeader =
+                rounds(count, route).stream()
+                        .collect(
+                                Collectors.groupingBy(
+                                        round ->
+                                                partitions.get(route.partitionOf(round)).leader()));
+        var progress = new Progress(count, System.nanoTime(), new AtomicInteger());
+        try (var threads = Executors.newCachedThreadPool()) {
+            var running = new ArrayList<CompletableFuture<?>>();
+            for (var rounds : byLeader.values()) {
+                running.add(
+                        CompletableFuture.runAsync(
+                                () -> new Sender().run(rounds, calls, progress), threads));
             }
-        } finally {
-            disconnect();
+            running.forEach(CompletableFuture::join);
         }
     }
 
-    /// @param pending the last error of each index that has not succeeded yet
-    private static <T extends ApiMessage> void attempt(Call<T> call, Map<Integer, String> pending) {
-        var partitions = ProcessCluster.partitions(client, call.route().topic());
-        var sent = new LinkedHashMap<Integer, RawKafkaClient>();
-        try {
-            for (int index : pending.keySet()) {
-                var leader = partitions.get(call.route().partitionOf().applyAsInt(index)).leader();
-                if (leader.isPresent()) {
-                    var connection = connection(leader.getAsInt(), sent.size());
-                    connection.send(call.api(), call.version(), call.request().apply(index));
-                    sent.put(index, connection);
-                }
+    /// A round has keys of one coordinator partition, so that its requests share their flushes. The
+    /// partitions take turns, because an id needs more of its partition's memory just after its
+    /// use.
+    private static List<List<Integer>> rounds(int count, Route route) {
+        return IntStream.range(0, count)
+                .boxed()
+                .collect(Collectors.groupingBy(route.partitionOf()::applyAsInt))
+                .values()
+                .stream()
+                .flatMap(keys -> keys.stream().gather(Gatherers.windowFixed(IDS_PER_ROUND)))
+                .sorted(Comparator.comparingInt(List::getFirst))
+                .toList();
+    }
+
+    private record Progress(int total, long startNs, AtomicInteger done) {
+        void add(int keys) {
+            int after = done.addAndGet(keys);
+            if (after % IDS_PER_PROGRESS_LINE < keys) {
+                System.out.printf(
+                        "progress: %d of %d after %d s%n",
+                        after, total, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNs));
             }
-            sent.forEach(
-                    (index, connection) -> {
-                        var response =
-                                connection
-                                        .receive()
-                                        .as(call.emptyResponse().get(), call.api(), call.version());
-                        if (call.accept().test(index, response)) {
-                            pending.remove(index);
-                        } else {
-                            pending.put(index, response.toString());
-                        }
-                    });
-        } catch (UncheckedIOException e) {
-            pending.replaceAll((_, _) -> e.toString());
-            disconnect();
         }
     }
 
-    private static RawKafkaClient connection(int node, int number) {
-        var open = CONNECTIONS.computeIfAbsent(node, _ -> new ArrayList<>());
-        while (open.size() <= number) {
-            open.add(connect(node));
-        }
-        return open.get(number);
-    }
+    /// Sends rounds on its own connections, and repeats the requests that fail. Not thread-safe.
+    private static final class Sender {
+        private final Map<Integer, List<RawKafkaClient>> connections = new HashMap<>();
 
-    private static void disconnect() {
-        CONNECTIONS.values().forEach(open -> open.forEach(RawKafkaClient::close));
-        CONNECTIONS.clear();
+        /// The partitions by topic name. They are looked up again after a failure.
+        private final Map<String, List<TopicDescription.Partition>> topics = new HashMap<>();
+
+        void run(List<List<Integer>> rounds, List<Call<?>> calls, Progress progress) {
+            try {
+                for (var round : rounds) {
+                    calls.forEach(call -> complete(call, round));
+                    progress.add(round.size());
+                }
+            } finally {
+                disconnect();
+            }
+        }
+
+        private void complete(Call<?> call, List<Integer> round) {
+            var pending = new HashMap<Integer, String>();
+            round.forEach(index -> pending.put(index, "no response"));
+            // Frequent retries would take CPU time from a coordinator that is loading.
+            awaitCluster(call.api() + " from key " + round.getFirst())
+                    .atMost(WAIT_TIMEOUT)
+                    .pollInterval((polls, _) -> Duration.ofMillis(Math.min(50L * polls, 1_000)))
+                    .untilAsserted(
+                            () -> {
+                                attempt(call, pending);
+                                if (!pending.isEmpty()) {
+                                    topics.clear();
+                                }
+                                assertThat(pending.values().stream().findAny()).isEmpty();
+                            });
+        }
+
+        /// @param pending the last error of each index that has not succeeded yet
+        private <T extends ApiMessage> void attempt(Call<T> call, Map<Integer, String> pending) {
+            var indexes = List.copyOf(pending.keySet());
+            var partitions =
+                    topics.computeIfAbsent(
+                            call.route().topic(),
+                            topic -> ProcessCluster.partitions(client, topic));
+            var leader = partitions.get(call.route().partitionOf(indexes)).leader();
+            if (leader.isEmpty()) {
+                return;
+            }
+            try {
+                for (var sent : send(call, indexes, leader.getAsInt()).entrySet()) {
+                    var response =
+                            sent.getValue()
+                                    .receive()
+                                    .as(call.emptyResponse().get(), call.api(), call.version());
+                    if (call.accept().test(sent.getKey(), response)) {
+                        pending.remove(sent.getKey());
+                    } else {
+                        pending.put(sent.getKey(), response.toString());
+                    }
+                }
+            } catch (UncheckedIOException e) {
+                pending.replaceAll((_, _) -> e.toString());
+                disconnect();
+            }
+        }
+
+        /// Returns the connection of each index, in the order of the responses. Produce requests
+        /// are pipelined. A node runs the other requests of a connection one at a time, so each has
+        /// its own.
+        private Map<Integer, RawKafkaClient> send(Call<?> call, List<Integer> indexes, int node) {
+            int perConnection = call.api() == KafkaApi.PRODUCE ? IDS_PER_ROUND : 1;
+            var open = connections.computeIfAbsent(node, _ -> new ArrayList<>());
+            var batches = indexes.stream().gather(Gatherers.windowFixed(perConnection)).toList();
+            while (open.size() < batches.size()) {
+                open.add(connect(node));
+            }
+            var sent = new LinkedHashMap<Integer, RawKafkaClient>();
+            for (int i = 0; i < batches.size(); i++) {
+                var connection = open.get(i);
+                connection.sendAll(
+                        call.api(),
+                        call.version(),
+                        batches.get(i).stream().map(call.request()::apply).toList());
+                batches.get(i).forEach(index -> sent.put(index, connection));
+            }
+            return sent;
+        }
+
+        private void disconnect() {
+            connections.values().forEach(open -> open.forEach(RawKafkaClient::close));
+            connections.clear();
+        }
     }
 
     private static RawKafkaClient connect(int node) {
@@ -443,6 +539,7 @@ class CoordinatorCapacityIT {
     }
 
     private static void timed(String description, Runnable step) {
+        System.out.println("progress: " + description);
         long startNs = System.nanoTime();
         step.run();
         Latency.report(description, Duration.ofNanos(System.nanoTime() - startNs));

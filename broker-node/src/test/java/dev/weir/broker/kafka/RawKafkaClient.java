@@ -9,6 +9,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -93,6 +94,13 @@ public final class RawKafkaClient implements AutoCloseable {
     public int send(KafkaApi api, int version, ApiMessage body) {
         sendBytes(frame(api, version, nextCorrelationId, body));
         return nextCorrelationId++;
+    }
+
+    /// Sends requests with one write. Their responses must fit the socket's buffers.
+    public void sendAll(KafkaApi api, int version, List<? extends ApiMessage> bodies) {
+        var frames = new ByteArrayOutputStream();
+        bodies.forEach(body -> frames.writeBytes(frame(api, version, nextCorrelationId++, body)));
+        sendBytes(frames.toByteArray());
     }
 
     void sendBytes(byte[] bytes) {
