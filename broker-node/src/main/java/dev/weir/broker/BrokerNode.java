@@ -31,12 +31,14 @@ import dev.weir.broker.limits.NodeProbes;
 import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.RequestScheduler;
 import dev.weir.broker.limits.ResourceUsageRegistry;
+import dev.weir.broker.limits.TopicMemory;
 import dev.weir.broker.logging.Logging;
 import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.DirectoryOriginCheck;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.ProducerIdAllocator;
 import dev.weir.broker.metadata.ReplicaAssignmentApplier;
+import dev.weir.broker.metadata.ReplicaLimitReporter;
 import dev.weir.broker.metadata.TopicDefaultsReporter;
 import dev.weir.broker.metrics.NodeMetric;
 import dev.weir.broker.metrics.NodeMetrics;
@@ -58,6 +60,7 @@ import dev.weir.broker.tls.NodeTls;
 import dev.weir.broker.transaction.TransactionService;
 import dev.weir.log.disk.RealDisk;
 import dev.weir.metadata.HaltCallback;
+import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.timing.PauseDetector;
 import dev.weir.replica.CatchUpThrottles;
@@ -671,9 +674,15 @@ public final class BrokerNode implements AutoCloseable {
                         config.initialVoterIds(),
                         config.dynamicDefaults());
         shutdown.add(Component.CONFIG_REPORTER, reporter::close);
+        var limitReporter = replicaLimitReporter(metadata, data);
         Consumer<ClusterImage> onApplied =
                 image -> {
-                    budgets.onReplicaCount().accept(data.partitions().all().size());
+                    int replicas = data.partitions().all().size();
+                    budgets.onReplicaCount()
+                            .accept(
+                                    TopicMemory.chargedReplicas(
+                                            replicas, image.topics().partitionCount()));
+                    limitReporter.onImage(image);
                     retention.onImage(image);
                     reporter.onImage(image);
                 };
@@ -714,6 +723,18 @@ public final class BrokerNode implements AutoCloseable {
         joined.complete(joining);
         joining.start(requests);
         return joining;
+    }
+
+    private ReplicaLimitReporter replicaLimitReporter(
+            NodeMetadataAccess metadata, DataDirectories data) {
+        var report =
+                new ControllerCommand.ReportReplicaLimit(
+                        config.nodeId(),
+                        data.startupState().incarnation(),
+                        MemoryLimits.of(config).maxReplicas());
+        var reporter = new ReplicaLimitReporter(metadata.source().gateway(), report);
+        shutdown.add(Component.LIMIT_REPORTER, reporter::close);
+        return reporter;
     }
 
     private ReplicaAssignmentApplier replicaAssigner(

@@ -109,7 +109,8 @@ record LimitWiring(
     }
 
     private int replicaCount() {
-        return Math.toIntExact(topics().counts().replicas().of(config.nodeId()));
+        int replicas = Math.toIntExact(topics().counts().replicas().of(config.nodeId()));
+        return TopicMemory.chargedReplicas(replicas, topics().partitionCount());
     }
 
     private TopicsImage topics() {

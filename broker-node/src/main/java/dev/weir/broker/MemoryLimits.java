@@ -5,6 +5,7 @@ import com.sun.management.OperatingSystemMXBean;
 
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.coordinator.core.ShardMemoryLimit;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.broker.group.core.NodeGroupMemory;
@@ -97,8 +98,7 @@ record MemoryLimits(long heapBytes, long unitBytes) {
 
     /// Creates the limits for consumer groups, which let one node coordinate them all.
     static NodeGroupMemory forGroups() {
-        return new NodeGroupMemory(
-                GROUP_PARTITIONS, Runtime.getRuntime().maxMemory() / GROUP_PARTITION_DIVISOR);
+        return new NodeGroupMemory(GROUP_PARTITIONS, shardLimit(GROUP_PARTITION_DIVISOR));
     }
 
     /// Returns the most that a node loads of groups and transactional ids together. This exceeds
@@ -141,10 +141,16 @@ record MemoryLimits(long heapBytes, long unitBytes) {
 
     /// Returns the limit for the transactional ids of one partition of `__transaction_state`. All
     /// partitions together may use an eighth of the heap, so that one node can coordinate them all.
-    static long transactionShardBytes() {
-        return Runtime.getRuntime().maxMemory()
-                / TRANSACTIONS_DIVISOR
-                / TransactionalProducerIds.SHARD_COUNT;
+    static ShardMemoryLimit forTransactionShard() {
+        return shardLimit(TRANSACTIONS_DIVISOR * TransactionalProducerIds.SHARD_COUNT);
+    }
+
+    /// A node whose heap is unknown may run an earlier version, which has a smaller default heap.
+    /// If this node has the default heap, the launcher passes the ratio of the two.
+    private static ShardMemoryLimit shardLimit(int heapDivisor) {
+        long bytes = Runtime.getRuntime().maxMemory() / heapDivisor;
+        int permille = Integer.getInteger("weir.assumed.heap.permille", 1_000);
+        return new ShardMemoryLimit(bytes, bytes * permille / 1_000);
     }
 
     /// Returns the number of partition replicas that a node may host.
@@ -205,7 +211,7 @@ record MemoryLimits(long heapBytes, long unitBytes) {
     }
 
     /// Returns the part of the heap's parent budget that `replicas` partition replicas take. It is
-    /// less than they need only if a node with a larger heap has assigned them.
+    /// less than they need if they exceed [#maxReplicas].
     long replicaBytes(int replicas) {
         return Math.min((long) replicas * TopicMemory.REPLICA_BYTES, maxReplicaBytes());
     }

@@ -16,6 +16,7 @@ final class ShutdownSequence {
     enum Component {
         METADATA_PUBLISHER,
         CONFIG_REPORTER,
+        LIMIT_REPORTER,
         LISTENER,
         METRICS_ENDPOINT,
         CONSOLE,

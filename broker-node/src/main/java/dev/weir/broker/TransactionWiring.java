@@ -55,7 +55,7 @@ final class TransactionWiring implements AutoCloseable {
                         new TransactionSettings(
                                 config.get(BrokerConfigKey.TRANSACTIONAL_ID_EXPIRATION_MS),
                                 TransactionSettings.MAX_EPOCH,
-                                MemoryLimits.transactionShardBytes()),
+                                MemoryLimits.forTransactionShard()),
                         this::sendToParticipants,
                         new TransactionMonitor(dependencies.metrics(), dependencies.problems()));
         dependencies.resourceUsage().register(coordinator::usage);

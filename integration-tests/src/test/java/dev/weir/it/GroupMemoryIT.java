@@ -67,7 +67,7 @@ class GroupMemoryIT {
                 groups += created.get();
             }
             // Two thirds of 15% of the heap, of which the JVM reports 227 to 256 MiB.
-            assertThat(groups).isBetween(16_800, 19_800);
+            assertThat(groups).isBetween(11_700, 13_900);
 
             cluster.node(1).terminate();
             cluster.restart(1);

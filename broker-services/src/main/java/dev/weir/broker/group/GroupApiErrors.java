@@ -7,6 +7,7 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.MessageSanitizer;
 import dev.weir.broker.group.core.CommittedOffset;
 import dev.weir.broker.group.core.GroupError;
+import dev.weir.broker.group.core.GroupMemoryBudget;
 import dev.weir.metadata.common.GroupIdValidator;
 import dev.weir.replica.core.TransactionRejection;
 
@@ -163,7 +164,8 @@ public final class GroupApiErrors {
                         + MessageSanitizer.quote(group)
                         + " has no memory for more groups, members or offsets of this client ("
                         + usage
-                        + "); delete unused groups, add nodes, or increase WEIR_HEAP");
+                        + "); delete unused groups, "
+                        + GroupMemoryBudget.REMEDY);
     }
 
     /// Checks that a commit names a transactional id .

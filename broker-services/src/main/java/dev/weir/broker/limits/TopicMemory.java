@@ -5,12 +5,10 @@ import dev.weir.common.FairShare;
 import dev.weir.common.LimitUsage;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
-import dev.weir.metadata.image.TopicCounts;
 import dev.weir.metadata.image.TopicLimits;
 import dev.weir.metadata.image.TopicsImage;
 
 import java.util.List;
-import java.util.function.Predicate;
 
 /// Converts between the number of a node's partition replicas and their heap usage, and reports the
 /// use of the limits on topics. Stateless.
@@ -22,7 +20,19 @@ public final class TopicMemory {
     /// The heap that a replica takes while it is in use, including its metadata.
     public static final int REPLICA_BYTES = 10 * 1024;
 
+    /// The heap for a partition that only other nodes host: its metadata, and its report in the
+    /// last and the running collection of the cluster's status.
+    private static final int REMOTE_PARTITION_BYTES = 1024;
+
     private TopicMemory() {}
+
+    /// Returns the heap for a node's replicas and for the other partitions of the cluster, in units
+    /// of [#REPLICA_BYTES].
+    public static int chargedReplicas(int replicas, int clusterPartitions) {
+        return replicas
+                + Math.max(0, clusterPartitions - replicas)
+                        / (REPLICA_BYTES / REMOTE_PARTITION_BYTES);
+    }
 
     /// Returns the number of replicas that fit into `bytes`; at least 1.
     public static int maxReplicas(long bytes) {
@@ -33,7 +43,7 @@ public final class TopicMemory {
     /// have no share that they could exceed, and are not listed.
     public static ResourceUsage usage(TopicsImage topics, int nodeId, int maxReplicas) {
         var users = new FairShare((long) maxReplicas * REPLICA_BYTES);
-        for (var holding : largestUsers(topics, key -> key.nodeId() == nodeId)) {
+        for (var holding : largestUsers(topics, nodeId)) {
             users.add(holding.owner(), holding.amount() * REPLICA_BYTES);
         }
         return new ResourceUsage(
@@ -47,25 +57,36 @@ public final class TopicMemory {
     /// Returns the number of a node's replicas and their limit.
     public static LimitUsage replicasOfNode(TopicsImage topics, int nodeId, TopicLimits limits) {
         long used = topics.counts().replicas().of(nodeId);
-        var users = largestUsers(topics, key -> key.nodeId() == nodeId);
+        var users = largestUsers(topics, nodeId);
         return LimitUsage.ofCount(
                 "replicas",
                 used,
                 LimitUsage.effectiveLimit(limits.replicasOfNode(nodeId), used, users),
                 limits.reportedBy(nodeId).isPresent()
                         ? "increase WEIR_HEAP, or add nodes"
-                        : "finalize the upgrade, and restart with a larger WEIR_HEAP");
+                        : "finalize the upgrade");
     }
 
     /// Returns the number of all replicas, and for how many of them a node can hold the metadata.
     public static LimitUsage replicasOfCluster(TopicsImage topics, int nodeId, TopicLimits limits) {
-        long used = topics.counts().replicas().total();
+        var counts = topics.counts().clusterReplicas();
+        var users = new FairShare(Long.MAX_VALUE);
+        counts.byKey()
+                .forEach(
+                        (payer, count) -> {
+                            if (payer.kind() == ResourceOwner.Kind.USER) {
+                                users.add(payer, count);
+                            }
+                        });
+        long used = counts.total();
         long limit = (long) limits.replicasOfNode(nodeId) * TopicLimits.CLUSTER_FACTOR;
         return LimitUsage.ofCount(
                 "cluster-replicas",
                 used,
-                LimitUsage.effectiveLimit(limit, used, largestUsers(topics, _ -> true)),
-                LimitUsage.INCREASE_HEAP);
+                LimitUsage.effectiveLimit(limit, used, users.largestOwners(1)),
+                limits.reportedBy(nodeId).isPresent()
+                        ? LimitUsage.INCREASE_HEAP
+                        : "finalize the upgrade");
     }
 
     /// Returns the memory of all topics' configuration and its limit.
@@ -81,12 +102,11 @@ public final class TopicMemory {
                 "increase WEIR_HEAP on all nodes");
     }
 
-    private static List<FairShare.Holding> largestUsers(
-            TopicsImage topics, Predicate<TopicCounts.PayerOnNode> isCounted) {
+    private static List<FairShare.Holding> largestUsers(TopicsImage topics, int nodeId) {
         var users = new FairShare(Long.MAX_VALUE);
         for (var entry : topics.counts().paidReplicas().byKey().entrySet()) {
             var payer = entry.getKey().payer();
-            if (payer.kind() == ResourceOwner.Kind.USER && isCounted.test(entry.getKey())) {
+            if (payer.kind() == ResourceOwner.Kind.USER && entry.getKey().nodeId() == nodeId) {
                 users.add(payer, entry.getValue());
             }
         }

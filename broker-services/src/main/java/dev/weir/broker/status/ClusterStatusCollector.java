@@ -9,6 +9,7 @@ import dev.weir.broker.routing.OffsetLookupService;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.GroupLag.RecordPosition;
+import dev.weir.broker.status.core.GroupReportLimit;
 import dev.weir.broker.status.core.LagTrend;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.broker.status.wire.NodeStatusCodec;
@@ -57,6 +58,9 @@ public final class ClusterStatusCollector {
 
     /// The heap for the lag histories of all groups. With many groups, the histories are shorter.
     private static final long TRENDS_BYTES = Runtime.getRuntime().maxMemory() / 64;
+
+    /// The heap for the reports of all groups in one collection.
+    private static final long GROUPS_BYTES = Runtime.getRuntime().maxMemory() / 10;
 
     /// The controller and the unfenced nodes, which determine the reports that a status must
     /// include.
@@ -210,7 +214,11 @@ public final class ClusterStatusCollector {
 
     private CompletableFuture<List<NodeReport>> reports() {
         var pending = new ArrayList<CompletableFuture<List<NodeReport>>>();
-        pending.add(localReporter.report().thenApply(List::of));
+        long maxGroupBytes = maxGroupBytes(localReporter.nodeId());
+        pending.add(
+                localReporter
+                        .report()
+                        .thenApply(report -> List.of(report.withGroupsWithin(maxGroupBytes))));
         for (var node : metadata.image().brokers().all()) {
             if (node.nodeId() != localReporter.nodeId()) {
                 pending.add(report(node).thenApply(response -> response.stream().toList()));
@@ -221,9 +229,16 @@ public final class ClusterStatusCollector {
                         _ -> pending.stream().flatMap(future -> future.join().stream()).toList());
     }
 
+    private long maxGroupBytes(int nodeId) {
+        return GroupReportLimit.bytesOfNode(nodeId, GROUPS_BYTES, metadata.image());
+    }
+
     private CompletableFuture<Optional<NodeReport>> report(BrokerState node) {
+        long maxGroupBytes = maxGroupBytes(node.nodeId());
         var report =
-                NodeStatusCodec.callReport(peers, node.nodeId(), self())
+                NodeStatusCodec.callReport(peers, node.nodeId(), self(), maxGroupBytes)
+                        // An earlier version ignores the limit.
+                        .thenApply(found -> found.withGroupsWithin(maxGroupBytes))
                         .handle((found, _) -> Optional.ofNullable(found))
                         .thenApply(found -> found.filter(each -> each.nodeId() == node.nodeId()));
         return node.isFenced()

@@ -66,7 +66,9 @@ public final class ClusterStatusService {
 
     /// Returns this node's report, for a collection run by another node. The caller must be
     /// authorized to describe all topics, and the groups in the report.
-    public CompletionStage<NodeReport> localReport(RequestContext caller) {
+    ///
+    /// @param maxGroupBytes see [NodeReport#withGroupsWithin]
+    public CompletionStage<NodeReport> localReport(long maxGroupBytes, RequestContext caller) {
         access.requireCluster(caller, Operation.DESCRIBE);
         return collector
                 .local()
@@ -78,7 +80,7 @@ public final class ClusterStatusService {
                                             .map(each -> each.summary().group())
                                             .toList();
                             access.requireDescribeAll(caller, metadata.image(), groups);
-                            return report;
+                            return report.withGroupsWithin(maxGroupBytes);
                         });
     }
 

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 /// metrics and the cluster's health all use this list. Thread-safe; never blocks.
 public final class LimitMonitor {
 
-    private static final String COORDINATOR_REMEDY =
+    private static final String TRANSACTIONS_REMEDY =
             "increase WEIR_HEAP on all nodes, or add nodes";
 
     private final ResourceUsageRegistry resources;
@@ -119,6 +119,12 @@ public final class LimitMonitor {
                 usage.usedBytes(),
                 limitBytes,
                 isMonitored,
-                isMonitored ? COORDINATOR_REMEDY : LimitUsage.INCREASE_HEAP);
+                isMonitored ? coordinatorRemedy(usage) : LimitUsage.INCREASE_HEAP);
+    }
+
+    private static String coordinatorRemedy(ResourceUsage usage) {
+        return usage.resource().startsWith(GroupMemoryBudget.RESOURCE)
+                ? GroupMemoryBudget.REMEDY
+                : TRANSACTIONS_REMEDY;
     }
 }

@@ -201,7 +201,7 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
         return ResourceUsage.sum(
                 TransactionShard.RESOURCE,
                 Math.max(
-                        settings.maxShardBytes(),
+                        settings.shardLimit().baseBytes(),
                         shards.stream().mapToLong(ResourceUsage::limitBytes).sum()),
                 shards);
     }
@@ -210,7 +210,8 @@ public final class TransactionCoordinator implements ImageListener, AutoCloseabl
     /// be refused there while the total is low.
     public ResourceUsage fullestPartition() {
         var fullest = shardUsage.stream().max(Comparator.comparingLong(ResourceUsage::usedBytes));
-        long limitBytes = fullest.map(ResourceUsage::limitBytes).orElse(settings.maxShardBytes());
+        long limitBytes =
+                fullest.map(ResourceUsage::limitBytes).orElse(settings.shardLimit().baseBytes());
         return ResourceUsage.sum(PARTITION_RESOURCE, limitBytes, fullest.stream().toList());
     }
 

@@ -45,7 +45,7 @@ class LimitMonitorTest {
         assertThat(monitor.problem()).isEmpty();
 
         share.add(client, 50);
-        assertThat(monitor.problem()).isPresent();
+        assertThat(monitor.problem().orElseThrow().remedy()).contains("fewer than six");
 
         while (share.admitsNewItem(client, 1)) {
             share.add(client, 1);

@@ -269,7 +269,7 @@ class StatusAuthorizationTest {
     void unfilteredStateOfANodeRequiresPermissionForAllTopics() {
         List<Function<RequestContext, CompletableFuture<?>>> calls =
                 List.of(
-                        caller -> NodeStatusCodec.callReport(peers, 1, caller),
+                        caller -> NodeStatusCodec.callReport(peers, 1, caller, Long.MAX_VALUE),
                         caller -> NodeStatusCodec.callTimestamps(peers, 1, caller, List.of()),
                         caller -> NodeUsageCodec.call(peers, 1, caller, Set.of()),
                         caller -> NodeStorageCodec.callEstimate(peers, 1, caller, List.of()));

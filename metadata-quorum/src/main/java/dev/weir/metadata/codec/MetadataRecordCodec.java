@@ -25,6 +25,7 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
+import dev.weir.metadata.record.ReplicaLimitReported;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
@@ -117,6 +118,14 @@ public final class MetadataRecordCodec {
                     envelope(
                             MetadataRecordType.BROKER_REGISTERED,
                             MetadataProtoConverter.proto(registration));
+            case ReplicaLimitReported(var nodeId, var number, var limit) ->
+                    envelope(
+                            MetadataRecordType.REPLICA_LIMIT_REPORTED,
+                            dev.weir.metadata.v1.ReplicaLimitReported.newBuilder()
+                                    .setNodeId(nodeId)
+                                    .setRegistrationNumber(number)
+                                    .setMaxReplicas(limit)
+                                    .build());
             case BrokerFenced(var nodeId, var number) ->
                     envelope(MetadataRecordType.BROKER_FENCED, brokerRef(nodeId, number));
             case BrokerUnfenced(var nodeId, var number) ->

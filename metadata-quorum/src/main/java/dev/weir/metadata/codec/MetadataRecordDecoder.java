@@ -26,6 +26,7 @@ import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
+import dev.weir.metadata.record.ReplicaLimitReported;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
@@ -95,6 +96,13 @@ final class MetadataRecordDecoder {
                                 parse(dev.weir.metadata.v1.BrokerRegistered.parser(), body));
                 case BROKER_FENCED, BROKER_UNFENCED, BROKER_SHUTDOWN_STARTED, BROKER_REMOVED ->
                         brokerRecord(type, parse(BrokerRef.parser(), body));
+                case REPLICA_LIMIT_REPORTED -> {
+                    var proto = parse(dev.weir.metadata.v1.ReplicaLimitReported.parser(), body);
+                    yield new ReplicaLimitReported(
+                            proto.getNodeId(),
+                            proto.getRegistrationNumber(),
+                            proto.getMaxReplicas());
+                }
                 case DIRECTORY_FAILED -> {
                     var proto = parse(DirectoryRef.parser(), body);
                     yield new DirectoryFailed(proto.getNodeId(), id(proto.getDirectoryId()));
@@ -208,6 +216,7 @@ final class MetadataRecordDecoder {
                     CONFIG_SET,
                     CONFIG_REMOVED,
                     BROKER_REGISTERED,
+                    REPLICA_LIMIT_REPORTED,
                     DIRECTORY_FAILED,
                     DIRECTORY_RESTORED,
                     PRODUCER_IDS_ALLOCATED,

@@ -36,7 +36,8 @@ public enum MetadataRecordType {
     QUOTA_REMOVED(26),
     USER_BLOCKED(27),
     USER_UNBLOCKED(28),
-    LOSS_ACKNOWLEDGED(29);
+    LOSS_ACKNOWLEDGED(29),
+    REPLICA_LIMIT_REPORTED(30);
 
     /// The version of every record type so far.
     static final int VERSION = 0;

@@ -25,6 +25,7 @@ import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
+import dev.weir.metadata.record.ReplicaLimitReported;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
@@ -95,6 +96,8 @@ final class ImageBuilder {
             case ConfigRemoved(var scope, var key) ->
                     putConfigs(scope, configsOf(scope).minus(key));
             case BrokerRegistered(var registration) -> register(registration);
+            case ReplicaLimitReported(var nodeId, var number, var limit) ->
+                    changeBroker(nodeId, number, broker -> withMaxReplicas(broker, limit));
             case BrokerFenced(var nodeId, var number) ->
                     changeBroker(nodeId, number, broker -> fenced(broker, true));
             case BrokerUnfenced(var nodeId, var number) ->
@@ -328,6 +331,14 @@ final class ImageBuilder {
         return new BrokerState(
                 broker.registration(),
                 isFenced,
+                broker.isShuttingDown(),
+                broker.failedDirectories());
+    }
+
+    private static BrokerState withMaxReplicas(BrokerState broker, int limit) {
+        return new BrokerState(
+                broker.registration().withMaxReplicas(limit),
+                broker.isFenced(),
                 broker.isShuttingDown(),
                 broker.failedDirectories());
     }

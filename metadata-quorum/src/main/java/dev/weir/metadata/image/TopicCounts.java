@@ -18,6 +18,8 @@ import java.util.UUID;
 /// @param inSync the partitions that have each node in their ISR
 /// @param directories the current replicas in each log directory
 /// @param paidReplicas `replicas`, divided by [TopicImage#payer]
+/// @param clusterReplicas the replicas that count against [TopicLimits#replicasOfCluster], by
+///   [TopicImage#payer]
 /// @param configBytes the estimated heap for topic configuration, by [TopicImage#payer]
 public record TopicCounts(
         Counts<Integer> replicas,
@@ -27,10 +29,12 @@ public record TopicCounts(
         Counts<Integer> inSync,
         Counts<UUID> directories,
         Counts<PayerOnNode> paidReplicas,
+        Counts<ResourceOwner> clusterReplicas,
         Counts<ResourceOwner> configBytes) {
 
     static final TopicCounts EMPTY =
             new TopicCounts(
+                    Counts.empty(),
                     Counts.empty(),
                     Counts.empty(),
                     Counts.empty(),
@@ -67,6 +71,7 @@ public record TopicCounts(
         private final Counts.Builder<Integer> inSync;
         private final Counts.Builder<UUID> directories;
         private final Counts.Builder<PayerOnNode> paidReplicas;
+        private final Counts.Builder<ResourceOwner> clusterReplicas;
         private final Counts.Builder<ResourceOwner> configBytes;
 
         Builder(TopicCounts before) {
@@ -77,6 +82,7 @@ public record TopicCounts(
             inSync = new Counts.Builder<>(before.inSync);
             directories = new Counts.Builder<>(before.directories);
             paidReplicas = new Counts.Builder<>(before.paidReplicas);
+            clusterReplicas = new Counts.Builder<>(before.clusterReplicas);
             configBytes = new Counts.Builder<>(before.configBytes);
         }
 
@@ -106,6 +112,9 @@ public record TopicCounts(
                 replicas.add(node, sign);
                 paidReplicas.add(new PayerOnNode(topic.payer(), node), sign);
             }
+            clusterReplicas.add(
+                    topic.payer(),
+                    sign * TopicLimits.clusterReplicas(state.finalReplicas().size()));
             preferredLeaders.add(state.finalReplicas().getFirst(), sign);
             for (var directory : state.directories()) {
                 directories.add(directory, sign);
@@ -133,6 +142,7 @@ public record TopicCounts(
                     inSync.build(),
                     directories.build(),
                     paidReplicas.build(),
+                    clusterReplicas.build(),
                     configBytes.build());
         }
     }

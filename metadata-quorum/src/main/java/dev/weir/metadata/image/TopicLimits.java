@@ -2,7 +2,6 @@
 package dev.weir.metadata.image;
 
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 
 /// The limits on topics that follow from the heaps of the nodes (ADR 0049). Each node reports in
 /// its registration how many replicas it can host, so the limits do not depend on which node is the
@@ -11,9 +10,12 @@ import java.util.OptionalLong;
 /// @param defaultLimit the number of replicas for a node whose registration has no limit
 public record TopicLimits(BrokersImage brokers, int defaultLimit) {
 
-    /// Every node holds the metadata of all replicas. The cluster may have this many for each
-    /// replica that its smallest node can host.
-    public static final int CLUSTER_FACTOR = 20;
+    /// Every node holds the metadata of all partitions, and their reports when it collects the
+    /// cluster's health. The cluster may have this many replicas for each that its smallest node
+    /// can host, which takes about a tenth of that node's heap.
+    public static final int CLUSTER_FACTOR = 12;
+
+    private static final int MIN_COUNTED_REPLICAS = 3;
 
     /// Enough for about a dozen keys on every topic of one partition.
     private static final int CONFIG_BYTES_PER_REPLICA = 2 << 10;
@@ -32,22 +34,27 @@ public record TopicLimits(BrokersImage brokers, int defaultLimit) {
                 .orElse(OptionalInt.empty());
     }
 
-    /// Returns the number of replicas that all nodes together may host, or empty if no node has
-    /// reported a limit. Nodes that are leaving do not count.
-    public OptionalLong replicasOfCluster() {
-        return brokers.assignable().stream()
-                .flatMapToInt(broker -> broker.registration().maxReplicas().stream())
-                .mapToLong(limit -> (long) limit * CLUSTER_FACTOR)
-                .min();
+    /// Returns how much a partition counts against [#replicasOfCluster]. This is at least three,
+    /// because fewer replicas hardly reduce its metadata, and do not reduce its report.
+    public static long clusterReplicas(int replicationFactor) {
+        return Math.max(MIN_COUNTED_REPLICAS, replicationFactor);
+    }
+
+    /// Returns the limit on the [#clusterReplicas] of all partitions.
+    public long replicasOfCluster() {
+        return replicasOfSmallestNode() * CLUSTER_FACTOR;
     }
 
     /// Returns the heap that the configuration of all topics may take on every node.
     public long configBytes() {
-        long smallest =
-                brokers.assignable().stream()
-                        .mapToInt(broker -> replicasOfNode(broker.nodeId()))
-                        .min()
-                        .orElse(defaultLimit);
-        return Math.max(MIN_CONFIG_BYTES, smallest * CONFIG_BYTES_PER_REPLICA);
+        return Math.max(MIN_CONFIG_BYTES, replicasOfSmallestNode() * CONFIG_BYTES_PER_REPLICA);
+    }
+
+    /// Nodes that are leaving do not count.
+    private long replicasOfSmallestNode() {
+        return brokers.assignable().stream()
+                .mapToInt(broker -> replicasOfNode(broker.nodeId()))
+                .min()
+                .orElse(defaultLimit);
     }
 }

@@ -23,7 +23,7 @@ import java.util.UUID;
 /// @param weirVersionMin the lowest supported level of `weir.version`, inclusive
 /// @param weirVersionMax the highest supported level of `weir.version`, inclusive
 /// @param maxReplicas the number of replicas that fit the process's heap; empty if it registered
-///   below [FeatureLevelSet#GROWTH_LEVEL]
+///   below [FeatureLevelSet#GROWTH_LEVEL], until a [ReplicaLimitReported]
 public record BrokerRegistration(
         int nodeId,
         UUID incarnation,
@@ -71,5 +71,20 @@ public record BrokerRegistration(
                 weirVersionMin,
                 weirVersionMax,
                 OptionalInt.empty());
+    }
+
+    /// Returns this registration with a limit on replicas.
+    public BrokerRegistration withMaxReplicas(int limit) {
+        return new BrokerRegistration(
+                nodeId,
+                incarnation,
+                registrationNumber,
+                clientEndpoint,
+                internalEndpoint,
+                rack,
+                directories,
+                weirVersionMin,
+                weirVersionMax,
+                OptionalInt.of(limit));
     }
 }

@@ -46,8 +46,8 @@ public record FeatureLevelSet(String feature, int level) implements MetadataReco
     public static final int KAFKA_COMPATIBILITY_LEVEL = 8;
 
     /// The level from which a metadata batch may be compressed, so that an atomic change can exceed
-    /// [MetadataBatch#MAX_BYTES]. Registrations contain the broker's limit on replicas. It adds no
-    /// type of metadata record.
+    /// [MetadataBatch#MAX_BYTES]. Registrations contain the broker's limit on replicas, which
+    /// [ReplicaLimitReported] adds to earlier ones.
     public static final int GROWTH_LEVEL = 9;
 
     /// The highest level that this build supports, and the level of a new cluster.

@@ -17,6 +17,7 @@ public sealed interface MetadataRecord
                 ConfigSet,
                 ConfigRemoved,
                 BrokerRegistered,
+                ReplicaLimitReported,
                 BrokerFenced,
                 BrokerUnfenced,
                 BrokerShutdownStarted,

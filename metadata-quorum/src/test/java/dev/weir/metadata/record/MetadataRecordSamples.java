@@ -116,6 +116,7 @@ public final class MetadataRecordSamples {
                         QuotaKey.CONNECTION_CREATION_RATE),
                 new LossAcknowledged(TOPIC, 3, 7),
                 new SecurityRecord.UserBlocked("alice"),
-                new SecurityRecord.UserUnblocked("bob"));
+                new SecurityRecord.UserUnblocked("bob"),
+                new ReplicaLimitReported(1, 2, 3));
     }
 }

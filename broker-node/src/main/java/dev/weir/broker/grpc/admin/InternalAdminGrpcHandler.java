@@ -101,7 +101,12 @@ public record InternalAdminGrpcHandler(
 
     @Override
     public void report(ReportRequest request, StreamObserver<ReportResponse> observer) {
-        statusCalls.execute(observer, status::localReport, NodeStatusCodec::write);
+        long maxGroupBytes =
+                request.hasMaxGroupBytes() ? request.getMaxGroupBytes() : Long.MAX_VALUE;
+        statusCalls.execute(
+                observer,
+                caller -> status.localReport(maxGroupBytes, caller),
+                NodeStatusCodec::write);
     }
 
     @Override

@@ -18,18 +18,22 @@ import java.util.stream.Stream;
 ///
 /// A node with a smaller heap must be able to load what the leader has admitted, so the limit
 /// follows the smallest node with a replica of the topic. Heaps are compared by the replica limits
-/// that the nodes have registered. While a node has registered none, the limit does not grow with
-/// the number of nodes. Stateless.
-public final class ShardMemoryLimit {
-    private ShardMemoryLimit() {}
+/// that the nodes have reported. Immutable.
+///
+/// @param baseBytes the limit at which this node can hold all shards; at least 1
+/// @param assumedBytes the highest limit while the heap of a node is unknown; at most `baseBytes`
+public record ShardMemoryLimit(long baseBytes, long assumedBytes) {
+
+    /// Creates a limit that assumes this node's heap for the nodes that have not reported theirs.
+    public ShardMemoryLimit(long baseBytes) {
+        this(baseBytes, baseBytes);
+    }
 
     /// Returns the limit of a shard on its leader, in bytes; at least 1.
     ///
-    /// @param baseBytes the limit at which the leader can hold all shards
     /// @param maxGrowth the largest factor by which more nodes raise the limit; at least 1
     /// @param topic the name of the coordinator's topic, which need not exist
-    public static long of(
-            long baseBytes, int maxGrowth, String topic, int partition, ClusterImage image) {
+    public long bytes(int maxGrowth, String topic, int partition, ClusterImage image) {
         var found = image.topics().topic(topic).orElse(null);
         if (found == null || partition >= found.partitions().size()) {
             return baseBytes;
@@ -47,7 +51,8 @@ public final class ShardMemoryLimit {
         int mostReplicas = Math.max(whenReplicated, Collections.max(replicasByNode.values()));
         var limits = replicaLimits(replicasByNode.keySet().stream(), image);
         double bytes = (double) baseBytes;
-        if (limits.stream().allMatch(OptionalInt::isPresent)) {
+        boolean areHeapsKnown = limits.stream().allMatch(OptionalInt::isPresent);
+        if (areHeapsKnown) {
             bytes = Math.clamp(bytes * partitions / mostReplicas, bytes, bytes * maxGrowth);
         }
         var leader = found.partitions().get(partition).leader();
@@ -55,7 +60,7 @@ public final class ShardMemoryLimit {
         if (own.isPresent()) {
             bytes *= (double) smallest(limits).orElse(own.getAsInt()) / own.getAsInt();
         }
-        return Math.max(1, (long) bytes);
+        return Math.max(1, areHeapsKnown ? (long) bytes : Math.min((long) bytes, assumedBytes));
     }
 
     private static List<OptionalInt> replicaLimits(Stream<Integer> nodes, ClusterImage image) {

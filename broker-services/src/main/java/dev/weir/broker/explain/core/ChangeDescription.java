@@ -30,6 +30,7 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.ProducerIdsAllocated;
 import dev.weir.metadata.record.RecordsDeleted;
 import dev.weir.metadata.record.ReplicaDirectoryChanged;
+import dev.weir.metadata.record.ReplicaLimitReported;
 import dev.weir.metadata.record.ReplicasChanged;
 import dev.weir.metadata.record.SecurityRecord;
 import dev.weir.metadata.record.TopicCreated;
@@ -94,6 +95,7 @@ public record ChangeDescription(
                     case ControllerActivated _,
                             FeatureLevelSet _,
                             BrokerRegistered _,
+                            ReplicaLimitReported _,
                             BrokerFenced _,
                             BrokerUnfenced _,
                             BrokerShutdownStarted _,

@@ -44,9 +44,9 @@ final class Group {
     private final GroupMemoryAccount footprint;
 
     /// Reads that wait for [#reconcile], where they share one copy of the group.
-    private final List<Long> describeCalls = new ArrayList<>();
+    private final ArrayList<Long> describeCalls = new ArrayList<>();
 
-    private final List<Long> offsetCalls = new ArrayList<>();
+    private final ArrayList<Long> offsetCalls = new ArrayList<>();
 
     /// When the last offset of a group that never had members was deleted: wall clock, or 0. As in
     /// Kafka, the group can be listed and deleted for a while. This is not persisted.
@@ -395,6 +395,7 @@ final class Group {
                             result.addEffect(
                                     new GroupEffect.OffsetFetchResponse(callId, offsets, pending)));
             offsetCalls.clear();
+            offsetCalls.trimToSize();
         }
     }
 
@@ -409,6 +410,7 @@ final class Group {
                     callId -> result.addEffect(new GroupEffect.DescribeResponse(callId, snapshot)));
         }
         describeCalls.clear();
+        describeCalls.trimToSize();
     }
 
     /// Returns a snapshot of the group's current state.

@@ -4,11 +4,14 @@ package dev.weir.broker.group.core;
 import org.jspecify.annotations.Nullable;
 
 /// Estimates the heap usage of a consumer group's members, subscriptions and offsets, in bytes.
+///
+/// The estimates depend only on a group's current state. Its collections must therefore release
+/// their memory when they shrink, which hash tables and array lists do not do by themselves.
 /// Stateless.
 final class GroupHeapSizes {
 
     /// The size of a group without members and offsets.
-    private static final int GROUP_BYTES = 1_200;
+    private static final int GROUP_BYTES = 1_800;
 
     /// The size of a partition that the coordinator assigns: its ownership, owner index and target
     /// entries.

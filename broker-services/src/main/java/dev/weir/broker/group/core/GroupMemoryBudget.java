@@ -3,7 +3,6 @@ package dev.weir.broker.group.core;
 
 import dev.weir.broker.coordinator.core.FairShareWithExcess;
 import dev.weir.broker.coordinator.core.ShardMemoryLimit;
-import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 import dev.weir.metadata.common.TopicNameValidator;
@@ -15,7 +14,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /// Limits the estimated heap usage of the consumer groups in one partition of `__consumer_offsets`,
-/// and divides it among their owners with a [FairShare].
+/// and divides it among their owners with a [FairShareWithExcess].
 ///
 /// An owner is refused new groups before it has used up its share, so that its existing groups can
 /// still grow and replace their members. State that is loaded from the log is always counted, even
@@ -45,9 +44,13 @@ public final class GroupMemoryBudget {
     /// cluster's health holds a report of all groups.
     private static final int MAX_GROWTH = 2;
 
-    private final long baseLimitBytes;
+    /// How an operator raises the limit, which reaches [#MAX_GROWTH] with six nodes.
+    public static final String REMEDY =
+            "increase WEIR_HEAP on all nodes, or add nodes if there are fewer than six";
+
+    private final ShardMemoryLimit limit;
     private final FairShareWithExcess shares;
-    private final FairShare reserve;
+    private final FairShareWithExcess reserve;
 
     /// The temporary bytes that are counted in [#shares]. They are the first to be released.
     private final Map<ResourceOwner, Long> beyondReserve = new HashMap<>();
@@ -60,22 +63,27 @@ public final class GroupMemoryBudget {
     /// @param limitBytes the size that the owners share if one node must be able to hold all
     ///   partitions; at least 1
     public GroupMemoryBudget(long limitBytes) {
-        this.baseLimitBytes = limitBytes;
-        this.shares = new FairShareWithExcess(limitBytes);
-        this.reserve = new FairShare(Math.max(1, limitBytes / RESERVE_DIVISOR));
+        this(new ShardMemoryLimit(limitBytes));
     }
 
-    /// Adapts the limit to the placement of the offsets topic. The reserve keeps its size.
+    GroupMemoryBudget(ShardMemoryLimit limit) {
+        this.limit = limit;
+        this.shares = new FairShareWithExcess(limit.baseBytes());
+        this.reserve = new FairShareWithExcess(reserveBytes(limit.baseBytes()));
+    }
+
+    private static long reserveBytes(long limitBytes) {
+        return Math.max(1, limitBytes / RESERVE_DIVISOR);
+    }
+
+    /// Adapts the limit to the placement of the offsets topic. The reserve follows it.
     void updateLimit(int partition, ClusterImage image) {
         long limitBytes =
-                ShardMemoryLimit.of(
-                        baseLimitBytes,
-                        MAX_GROWTH,
-                        TopicNameValidator.CONSUMER_OFFSETS_TOPIC,
-                        partition,
-                        image);
+                limit.bytes(
+                        MAX_GROWTH, TopicNameValidator.CONSUMER_OFFSETS_TOPIC, partition, image);
         if (limitBytes != limitBytes()) {
             shares.setLimit(limitBytes);
+            reserve.setLimit(reserveBytes(limitBytes));
             usage = null;
         }
     }
@@ -107,9 +115,11 @@ public final class GroupMemoryBudget {
     /// Describes for an error message how much an owner holds. It must be sanitized.
     public String describe(ResourceOwner owner) {
         var text = shares.total().describe(owner, "bytes");
-        return reserve.usedBy(owner.withoutClientId()) == 0
+        return reserve.total().usedBy(owner.withoutClientId()) == 0
                 ? text
-                : text + "; for offsets in open transactions, " + reserve.describe(owner, "bytes");
+                : text
+                        + "; for offsets in open transactions, "
+                        + reserve.total().describe(owner, "bytes");
     }
 
     /// Returns whether an owner may add this many bytes to a group. It may always add none.
@@ -126,14 +136,16 @@ public final class GroupMemoryBudget {
     /// Returns how much of a temporary growth does not fit the owner's share of the reserve, and
     /// must therefore be [admitted][#admits] like any other growth.
     long bytesBeyondReserve(ResourceOwner owner, long growthBytes) {
-        return growthBytes <= 0 ? 0 : Math.max(0, growthBytes - reserve.ordinaryShareLeft(owner));
+        return growthBytes <= 0
+                ? 0
+                : Math.max(0, growthBytes - reserve.total().ordinaryShareLeft(owner));
     }
 
     /// @param bytes negative to release
     void add(ResourceOwner owner, long bytes) {
         shares.add(owner, bytes);
         usage = null;
-        usedBytes = shares.total().used() + reserve.used();
+        usedBytes = shares.total().used() + reserve.total().used();
     }
 
     /// Like [#add], for the bytes that are released when a transaction commits.
@@ -150,6 +162,6 @@ public final class GroupMemoryBudget {
                     (before, more) -> before + more == 0 ? null : before + more);
             add(owner, beyondBytes);
         }
-        usedBytes = shares.total().used() + reserve.used();
+        usedBytes = shares.total().used() + reserve.total().used();
     }
 }

@@ -35,7 +35,7 @@ final class HeartbeatMembers {
     private final AssignmentReconciler reconciliation;
 
     /// The heartbeats whose responses wait for the next reconciliation.
-    private final List<GroupEvent.Heartbeat> pendingHeartbeats = new ArrayList<>();
+    private final ArrayList<GroupEvent.Heartbeat> pendingHeartbeats = new ArrayList<>();
 
     HeartbeatMembers(
             String group,
@@ -191,6 +191,7 @@ final class HeartbeatMembers {
                                                     Optional.of(GroupError.UNKNOWN_MEMBER))));
         }
         pendingHeartbeats.clear();
+        pendingHeartbeats.trimToSize();
     }
 
     private GroupEffect respond(

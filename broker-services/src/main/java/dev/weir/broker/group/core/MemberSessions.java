@@ -3,17 +3,17 @@ package dev.weir.broker.group.core;
 
 import org.jspecify.annotations.Nullable;
 
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /// Holds the sessions of a consumer group's members and maps each open stream to its member.
 ///
 /// **Invariant:** a member has at most one stream, and a stream at most one member.
 final class MemberSessions {
 
-    private final Map<String, MemberSession> byMember = new HashMap<>();
-    private final Map<Long, String> memberByStream = new HashMap<>();
+    private final Map<String, MemberSession> byMember = new TreeMap<>();
+    private final Map<Long, String> memberByStream = new TreeMap<>();
 
     /// Returns a member's session, creating a disconnected one without a deadline if there is none.
     MemberSession of(String memberId) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.core;
 
+import dev.weir.broker.coordinator.core.ShardMemoryLimit;
 import dev.weir.common.ResourceUsage;
 
 import java.util.Comparator;
@@ -28,11 +29,14 @@ public final class NodeGroupMemory {
 
     /// @param partitionLimitBytes the limit of each budget; at least 1
     public NodeGroupMemory(int partitionCount, long partitionLimitBytes) {
-        this.partitionLimitBytes = partitionLimitBytes;
+        this(partitionCount, new ShardMemoryLimit(partitionLimitBytes));
+    }
+
+    /// @param limit the limit of each budget
+    public NodeGroupMemory(int partitionCount, ShardMemoryLimit limit) {
+        partitionLimitBytes = limit.baseBytes();
         budgets =
-                Stream.generate(() -> new GroupMemoryBudget(partitionLimitBytes))
-                        .limit(partitionCount)
-                        .toList();
+                Stream.generate(() -> new GroupMemoryBudget(limit)).limit(partitionCount).toList();
         usage = ResourceUsage.sum(GroupMemoryBudget.RESOURCE, partitionLimitBytes, List.of());
         fullestPartition = ResourceUsage.sum(PARTITION_RESOURCE, partitionLimitBytes, List.of());
     }

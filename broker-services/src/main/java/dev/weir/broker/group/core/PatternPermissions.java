@@ -7,8 +7,8 @@ import dev.weir.metadata.image.TopicImage;
 import org.jspecify.annotations.Nullable;
 
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /// Limits the topics that a member's pattern matches to those that the member may describe
@@ -20,8 +20,8 @@ import java.util.function.Predicate;
 /// assigned any further partition.
 final class PatternPermissions {
     private final MemberSessions sessions;
-    private final Set<String> unverified = new HashSet<>();
-    private final Set<String> assumedTopics = new HashSet<>();
+    private final Set<String> unverified = new TreeSet<>();
+    private final Set<String> assumedTopics = new TreeSet<>();
 
     /// Resolves patterns in the image of the target assignment, while any member is unverified.
     private @Nullable SubscriptionResolver resolver;

@@ -18,7 +18,14 @@ public record PendingOffset(
         boolean isSuperseded) {
 
     /// The producer and the member that pending offsets were sent for.
-    record Sender(long producerId, String memberId) {}
+    record Sender(long producerId, String memberId) implements Comparable<Sender> {
+        @Override
+        public int compareTo(Sender other) {
+            return producerId != other.producerId
+                    ? Long.compare(producerId, other.producerId)
+                    : memberId.compareTo(other.memberId);
+        }
+    }
 
     /// Shares the member id among all offsets, because its memory is counted once for each sender.
     public PendingOffset {

@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,11 +27,11 @@ public final class PersistentGroupState {
     private final SortedMap<String, MemberState> members = new TreeMap<>();
     private final SortedMap<TopicIdPartition, CommittedOffset> offsets = new TreeMap<>();
     private final SortedMap<TopicIdPartition, List<PendingOffset>> pendingOffsets = new TreeMap<>();
-    private final Map<TopicSelector, InitialPartitionCount> initialCounts = new HashMap<>();
-    private final Map<TopicIdPartition, String> owners = new HashMap<>();
+    private final Map<TopicSelector, InitialPartitionCount> initialCounts = new TreeMap<>();
+    private final Map<TopicIdPartition, String> owners = new TreeMap<>();
 
     /// The number of pending offsets of each sender that has any.
-    private final Map<PendingOffset.Sender, Integer> pendingCounts = new HashMap<>();
+    private final Map<PendingOffset.Sender, Integer> pendingCounts = new TreeMap<>();
 
     private long emptySinceMs;
     private long heapBytes;

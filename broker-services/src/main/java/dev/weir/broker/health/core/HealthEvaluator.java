@@ -176,7 +176,11 @@ public final class HealthEvaluator {
                 && partitions.leaderless() == 0
                 && facts.unfenced().stream()
                         .map(node -> facts.clusterStatus().nodes().get(node.nodeId()))
-                        .allMatch(report -> report != null && report.isComplete());
+                        .allMatch(
+                                report ->
+                                        report != null
+                                                && report.isComplete()
+                                                && report.omittedGroups() == 0);
     }
 
     private String title(Status status) {

@@ -124,6 +124,13 @@ final class NodeReportFindings {
                                     "It is loading consumer groups or is busy. Their lag is unknown"
                                             + " until it has finished.")
                             .selfHealing());
+        } else if (report.omittedGroups() > 0) {
+            degraded(
+                    HealthCode.REPORT_INCOMPLETE,
+                    "%s has omitted its %d largest consumer group(s) from its report, so their lag is unknown"
+                            .formatted(node, report.omittedGroups()),
+                    "The node that collects the reports has no memory for them. Delete unused"
+                            + " groups, or increase WEIR_HEAP on all nodes.");
         }
     }
 

@@ -19,13 +19,39 @@ import java.util.UUID;
 ///
 /// @param isComplete false if partitions or groups are missing, because they did not respond in
 ///   time or are still being loaded
+/// @param omittedGroups the number of groups that the [GroupReportLimit] has left out
 public record NodeReport(
         int nodeId,
         ProcessInfo process,
         NodeDiagnostics diagnostics,
         List<LedPartition> partitions,
         List<GroupReport> groups,
-        boolean isComplete) {
+        boolean isComplete,
+        int omittedGroups) {
+
+    /// Creates a report that omits no group for its size.
+    public NodeReport(
+            int nodeId,
+            ProcessInfo process,
+            NodeDiagnostics diagnostics,
+            List<LedPartition> partitions,
+            List<GroupReport> groups,
+            boolean isComplete) {
+        this(nodeId, process, diagnostics, partitions, groups, isComplete, 0);
+    }
+
+    /// Returns the report with only those groups that fit into `maxBytes` of the collector's heap.
+    public NodeReport withGroupsWithin(long maxBytes) {
+        var kept = GroupReportLimit.select(groups, maxBytes);
+        return new NodeReport(
+                nodeId,
+                process,
+                diagnostics,
+                partitions,
+                kept,
+                isComplete,
+                omittedGroups + groups.size() - kept.size());
+    }
 
     /// Returns the report without partitions and groups. Used for a fenced node, whose leadership
     /// state may be stale.

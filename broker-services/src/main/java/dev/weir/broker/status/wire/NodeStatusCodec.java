@@ -56,11 +56,13 @@ public final class NodeStatusCodec {
     private NodeStatusCodec() {}
 
     /// Requests another node's status report.
+    ///
+    /// @param maxGroupBytes see [NodeReport#withGroupsWithin]
     public static CompletableFuture<NodeReport> callReport(
-            PeerClient peers, int nodeId, RequestContext caller) {
+            PeerClient peers, int nodeId, RequestContext caller, long maxGroupBytes) {
+        var request = ReportRequest.newBuilder().setMaxGroupBytes(maxGroupBytes).build();
         var method = NodeStatusServiceGrpc.getReportMethod();
-        return peers.call(
-                nodeId, caller, method, ReportRequest.getDefaultInstance(), NodeStatusCodec::read);
+        return peers.call(nodeId, caller, method, request, NodeStatusCodec::read);
     }
 
     /// Checks that a node responds at its internal address.
@@ -127,6 +129,7 @@ public final class NodeStatusCodec {
                 ReportResponse.newBuilder()
                         .setNodeId(report.nodeId())
                         .setIncomplete(!report.isComplete())
+                        .setOmittedGroups(report.omittedGroups())
                         .setDiagnostics(write(report.diagnostics()))
                         .setVersion(process.version())
                         .setStartedMs(process.startedMs())
@@ -214,7 +217,8 @@ public final class NodeStatusCodec {
                 read(message.getDiagnostics()),
                 message.getPartitionsList().stream().map(NodeStatusCodec::partition).toList(),
                 message.getGroupsList().stream().map(NodeStatusCodec::group).toList(),
-                !message.getIncomplete());
+                !message.getIncomplete(),
+                message.getOmittedGroups());
     }
 
     private static Directory read(DirectoryDescription message) {

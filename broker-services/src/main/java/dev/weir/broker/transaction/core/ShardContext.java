@@ -48,7 +48,7 @@ final class ShardContext {
     ShardContext(int shard, TransactionSettings settings) {
         this.shard = shard;
         this.settings = settings;
-        this.memory = new ShardMemory(settings.maxShardBytes());
+        this.memory = new ShardMemory(settings.shardLimit());
     }
 
     TransactionSettings settings() {

@@ -23,20 +23,19 @@ final class ShardMemory {
     /// At least the size of a new id with the longest name, client and owner.
     private static final int MAX_NEW_ID_BYTES = 4_500;
 
-    private final long baseLimitBytes;
+    private final ShardMemoryLimit limit;
     private final FairShareWithExcess share;
     private DiskReserveShare disk = new DiskReserveShare();
 
-    ShardMemory(long limitBytes) {
-        baseLimitBytes = limitBytes;
-        share = new FairShareWithExcess(limitBytes);
+    ShardMemory(ShardMemoryLimit limit) {
+        this.limit = limit;
+        share = new FairShareWithExcess(limit.baseBytes());
     }
 
     /// Adapts the limit to the placement of the coordinator's topic.
     void updateLimit(int partition, ClusterImage image) {
         share.setLimit(
-                ShardMemoryLimit.of(
-                        baseLimitBytes,
+                limit.bytes(
                         /* maxGrowth= */ Integer.MAX_VALUE,
                         TopicNameValidator.TRANSACTION_STATE_TOPIC,
                         partition,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
+import dev.weir.broker.coordinator.core.ShardMemoryLimit;
 import dev.weir.broker.security.core.TransactionalIds;
 
 /// The limits of a transaction coordinator.
@@ -9,9 +10,10 @@ import dev.weir.broker.security.core.TransactionalIds;
 ///   which a transactional id is deleted
 /// @param maxEpoch the highest epoch that is assigned before the producer id changes; from 1 to
 ///   [#MAX_EPOCH]
-/// @param maxShardBytes the limit on the estimated heap usage of one shard, which the owners of its
-///   ids share, if one node must be able to hold all shards; at least 1
-public record TransactionSettings(long idExpirationMs, short maxEpoch, long maxShardBytes) {
+/// @param shardLimit the limit on the estimated heap usage of one shard, which the owners of its
+///   ids share
+public record TransactionSettings(
+        long idExpirationMs, short maxEpoch, ShardMemoryLimit shardLimit) {
     /// Leaves one epoch for the marker of the last transaction.
     public static final short MAX_EPOCH = Short.MAX_VALUE - 1;
 
@@ -25,6 +27,11 @@ public record TransactionSettings(long idExpirationMs, short maxEpoch, long maxS
     static final long LOW_MEMORY_EXPIRATION_MS = 60 * 60_000;
 
     private static final long MAX_EXPIRY_SCAN_INTERVAL_MS = 60_000;
+
+    /// Creates the settings for a cluster whose nodes have the same heap.
+    public TransactionSettings(long idExpirationMs, short maxEpoch, long maxShardBytes) {
+        this(idExpirationMs, maxEpoch, new ShardMemoryLimit(maxShardBytes));
+    }
 
     /// Returns the interval at which a shard needs a tick to find expired ids.
     public long expiryScanIntervalMs() {

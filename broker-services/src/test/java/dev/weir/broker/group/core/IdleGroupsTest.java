@@ -4,6 +4,7 @@ package dev.weir.broker.group.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.coordinator.core.CoordinatorImages;
+import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.common.TopicNameValidator;
 
 import org.junit.jupiter.api.Test;
@@ -53,6 +54,18 @@ class IdleGroupsTest {
                 CoordinatorImages.spread(TopicNameValidator.CONSUMER_OFFSETS_TOPIC, 3, 3),
                 groups.time());
         assertThat(shard.usage().limitBytes()).isEqualTo(10_000);
+    }
+
+    @Test
+    void reserveForPendingOffsetsFollowsTheLimit() {
+        var memory = new GroupMemoryBudget(10_000);
+        var owner = ResourceOwner.user("anna");
+        assertThat(memory.bytesBeyondReserve(owner, 5_000)).isEqualTo(3_000);
+
+        memory.updateLimit(
+                0, CoordinatorImages.spread(TopicNameValidator.CONSUMER_OFFSETS_TOPIC, 6, 3));
+
+        assertThat(memory.bytesBeyondReserve(owner, 5_000)).isEqualTo(1_000);
     }
 
     private void commitOffset() {

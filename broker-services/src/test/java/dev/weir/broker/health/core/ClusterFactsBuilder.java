@@ -72,6 +72,7 @@ final class ClusterFactsBuilder {
         boolean responds = true;
         boolean hasRestarted;
         boolean isComplete = true;
+        int omittedGroups;
         boolean isGcOverloaded;
         OptionalLong contactAgeMs = OptionalLong.of(10);
         long freeBytes = 50_000_000_000L;
@@ -260,7 +261,8 @@ final class ClusterFactsBuilder {
                         node.problems),
                 partitionLeader.equals(OptionalInt.of(id)) ? List.of(led) : List.of(),
                 id == 1 ? groups : List.of(),
-                node.isComplete);
+                node.isComplete,
+                node.omittedGroups);
     }
 
     private ClusterImage image() {

@@ -285,6 +285,15 @@ class HealthEvaluatorTest {
     }
 
     @Test
+    void lagIsUnknownIfGroupsDoNotFitTheReport() {
+        cluster.node(2).omittedGroups = 3;
+
+        assertThat(onlyFinding(HealthCode.REPORT_INCOMPLETE, Status.DEGRADED, true).title())
+                .contains("3 largest");
+        assertThat(health().lag()).isEmpty();
+    }
+
+    @Test
     void namesDiskThatIsNearlyFullOrFull() {
         cluster.node(2).freeBytes = 5_000_000_000L;
         assertThat(onlyFinding(HealthCode.DISK_NEARLY_FULL, Status.DEGRADED, true).title())

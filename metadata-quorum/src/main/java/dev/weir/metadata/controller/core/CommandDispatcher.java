@@ -40,6 +40,8 @@ final class CommandDispatcher {
                     RegisterBrokerDecider.currentRegistration(nodeId, context);
             case ControllerCommand.RegisterBroker register ->
                     RegisterBrokerDecider.decide(register, context);
+            case ControllerCommand.ReportReplicaLimit report ->
+                    RegisterBrokerDecider.addReplicaLimit(report, context);
             case ControllerCommand.UnregisterBroker(var nodeId) ->
                     UnregisterBrokerDecider.decide(nodeId, context);
             case ControllerCommand.StartShutdown start ->

@@ -44,6 +44,7 @@ public sealed interface ControllerCommand {
                     AllocateProducerIds _,
                     ReportLogEnds _,
                     ReportFileConfigs _,
+                    ReportReplicaLimit _,
                     ReportFaultyReplicas _,
                     ReportVerifiedReplicas _,
                     DeleteRecords _,
@@ -139,6 +140,7 @@ public sealed interface ControllerCommand {
             case ReportLogEnds command -> Optional.of(command.nodeId());
             case ReportFaultyReplicas command -> Optional.of(command.nodeId());
             case ReportVerifiedReplicas command -> Optional.of(command.nodeId());
+            case ReportReplicaLimit command -> Optional.of(command.nodeId());
             case ReportFileConfigs command -> Optional.of(command.nodeId());
             case ReportFailedDirectory command -> Optional.of(command.nodeId());
             case CreateTopic _,
@@ -565,6 +567,17 @@ public sealed interface ControllerCommand {
 
         /// The maximum number of partitions in one command, which must fit in one metadata batch.
         public static final int MAX_PARTITIONS = 4_000;
+    }
+
+    /// Reports the limit on replicas of a broker whose registration has none. The result is
+    /// [CommandResult.Done].
+    ///
+    /// @param maxReplicas the number of replicas that fit the process's heap; at least 1
+    record ReportReplicaLimit(int nodeId, UUID incarnation, int maxReplicas)
+            implements ControllerCommand {
+        public ReportReplicaLimit {
+            ArgumentChecks.atLeast(1, maxReplicas, "maxReplicas");
+        }
     }
 
     /// Reports an I/O error in one of the calling broker's log directories. The result is

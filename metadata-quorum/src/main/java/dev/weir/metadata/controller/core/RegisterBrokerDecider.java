@@ -15,6 +15,7 @@ import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionChanged;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.metadata.record.ReplicaLimitReported;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -56,6 +57,28 @@ final class RegisterBrokerDecider {
         return ControllerDecision.accept(
                 new CommandResult.CurrentRegistration(
                         registrationNumber(nodeId, context), failed, acceptsReplicaLimit(context)));
+    }
+
+    /// Handles [ControllerCommand.ReportReplicaLimit].
+    static ControllerDecision addReplicaLimit(
+            ControllerCommand.ReportReplicaLimit report, DecisionContext context) {
+        if (!acceptsReplicaLimit(context)) {
+            return ControllerDecision.reject(
+                    Code.UNSUPPORTED_VERSION,
+                    "a limit on replicas needs feature level " + FeatureLevelSet.GROWTH_LEVEL);
+        }
+        int nodeId = report.nodeId();
+        var stale = IncarnationValidator.validate(nodeId, report.incarnation(), context);
+        if (stale.isPresent()) {
+            return stale.get();
+        }
+        if (context.topicLimits().reportedBy(nodeId).isPresent()) {
+            return ControllerDecision.accept(new CommandResult.Done());
+        }
+        var reported =
+                new ReplicaLimitReported(
+                        nodeId, registrationNumber(nodeId, context), report.maxReplicas());
+        return ControllerDecision.accept(List.of(reported), new CommandResult.Done());
     }
 
     /// Commands that have waited for a new cluster's first controller are decided just before it

@@ -19,9 +19,8 @@ import java.util.TreeMap;
 /// heap, keeps its replicas and does not prevent new ones on other nodes.
 final class ReplicaLimitValidator {
 
-    private static final String RESTART_REMEDY =
-            "; a node's limit follows its heap only if it has started since 'weir cluster upgrade"
-                    + " --finalize'";
+    private static final String UPGRADE_REMEDY =
+            "; a node's limit follows its heap only after 'weir cluster upgrade --finalize'";
 
     private ReplicaLimitValidator() {}
 
@@ -41,15 +40,17 @@ final class ReplicaLimitValidator {
         if (added > free) {
             return reject(
                     "the new partitions need %d replicas, but the nodes have memory for only %d more; increase WEIR_HEAP, add nodes, or delete unused topics%s"
-                            .formatted(added, free, restartRemedy(nodes, context)));
+                            .formatted(added, free, upgradeRemedy(nodes, context)));
         }
-        return validateCluster(added, context);
+        return validateCluster(
+                partitions * TopicLimits.clusterReplicas(replicationFactor), context);
     }
 
     /// Returns a rejection unless the new partitions fit the nodes on which they have been placed.
     static Optional<ControllerDecision> validate(
             List<PartitionState> added, DecisionContext context) {
-        return validateGrowth(countByNode(added), context);
+        return validateGrowth(countByNode(added), context)
+                .or(() -> validateCluster(clusterReplicas(added), context));
     }
 
     /// Returns a rejection unless the target replicas in `after` fit their nodes.
@@ -57,13 +58,24 @@ final class ReplicaLimitValidator {
             ClusterImage after, DecisionContext context) {
         var growth = new TreeMap<>(after.topics().counts().replicas().byKey());
         replicas(context).byKey().forEach((node, count) -> growth.merge(node, -count, Long::sum));
-        return validateGrowth(growth, context);
+        long added = clusterReplicas(after) - clusterReplicas(context.image());
+        return validateGrowth(growth, context).or(() -> validateCluster(added, context));
     }
 
     /// Returns the number of further replicas that fit a node.
     static long freeOn(int nodeId, DecisionContext context) {
         return Math.max(
                 0, context.topicLimits().replicasOfNode(nodeId) - replicas(context).of(nodeId));
+    }
+
+    static long clusterReplicas(List<PartitionState> partitions) {
+        return partitions.stream()
+                .mapToLong(state -> TopicLimits.clusterReplicas(state.replicas().size()))
+                .sum();
+    }
+
+    private static long clusterReplicas(ClusterImage image) {
+        return image.topics().counts().clusterReplicas().total();
     }
 
     static SortedMap<Integer, Long> countByNode(List<PartitionState> partitions) {
@@ -76,7 +88,6 @@ final class ReplicaLimitValidator {
 
     private static Optional<ControllerDecision> validateGrowth(
             SortedMap<Integer, Long> growthByNode, DecisionContext context) {
-        long total = 0;
         for (var entry : growthByNode.entrySet()) {
             int node = entry.getKey();
             long growth = entry.getValue();
@@ -87,29 +98,33 @@ final class ReplicaLimitValidator {
                                         node,
                                         replicas(context).of(node) + growth,
                                         context.topicLimits().replicasOfNode(node),
-                                        restartRemedy(List.of(node), context)));
+                                        upgradeRemedy(List.of(node), context)));
             }
-            total += growth;
         }
-        return validateCluster(total, context);
+        return Optional.empty();
     }
 
     private static Optional<ControllerDecision> validateCluster(
             long growth, DecisionContext context) {
-        long total = replicas(context).total() + growth;
-        long limit = context.topicLimits().replicasOfCluster().orElse(Long.MAX_VALUE);
+        long total = clusterReplicas(context.image()) + growth;
+        long limit = context.topicLimits().replicasOfCluster();
         if (growth <= 0 || total <= limit) {
             return Optional.empty();
         }
         return reject(
-                "the cluster would have %d replicas, but its smallest node has memory for the metadata of %d; increase WEIR_HEAP on the node that 'weir cluster limits' shows for cluster-replicas, or delete unused topics"
-                        .formatted(total, limit));
+                "the cluster would have %d replicas, counting at least three for each partition, but its smallest node has memory for the metadata of %d; increase WEIR_HEAP on the node that 'weir cluster limits' shows for cluster-replicas, or delete unused topics%s"
+                        .formatted(
+                                total,
+                                limit,
+                                upgradeRemedy(
+                                        List.copyOf(context.image().brokers().byId().keySet()),
+                                        context)));
     }
 
-    private static String restartRemedy(List<Integer> nodes, DecisionContext context) {
+    private static String upgradeRemedy(List<Integer> nodes, DecisionContext context) {
         var limits = context.topicLimits();
         return nodes.stream().anyMatch(node -> limits.reportedBy(node).isEmpty())
-                ? RESTART_REMEDY
+                ? UPGRADE_REMEDY
                 : "";
     }
 

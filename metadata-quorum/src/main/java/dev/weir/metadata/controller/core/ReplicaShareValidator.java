@@ -37,7 +37,6 @@ final class ReplicaShareValidator {
             return Optional.empty();
         }
         var payers = payers(requester, topicOwner);
-        long total = 0;
         for (var entry : ReplicaLimitValidator.countByNode(added).entrySet()) {
             var share = shareOf(entry.getKey(), payers, context);
             for (var payer : payers) {
@@ -46,8 +45,8 @@ final class ReplicaShareValidator {
                             reject("on node " + entry.getKey(), entry.getValue(), share, payer));
                 }
             }
-            total += entry.getValue();
         }
+        long total = ReplicaLimitValidator.clusterReplicas(added);
         var share = shareOfCluster(payers, context);
         for (var payer : payers) {
             if (!share.admits(payer, total)) {
@@ -129,11 +128,9 @@ final class ReplicaShareValidator {
 
     private static FairShare shareOfCluster(List<ResourceOwner> payers, DecisionContext context) {
         var counts = context.image().topics().counts();
-        var share = new FairShare(context.topicLimits().replicasOfCluster().orElse(Long.MAX_VALUE));
-        for (int node : counts.replicas().byKey().keySet()) {
-            payers.forEach(payer -> share.add(payer, counts.replicasOf(payer, node)));
-        }
-        share.add(ResourceOwner.SYSTEM, counts.replicas().total() - share.used());
+        var share = new FairShare(context.topicLimits().replicasOfCluster());
+        payers.forEach(payer -> share.add(payer, counts.clusterReplicas().of(payer)));
+        share.add(ResourceOwner.SYSTEM, counts.clusterReplicas().total() - share.used());
         return share;
     }
 

@@ -60,9 +60,9 @@ class ReplicaLimitValidatorTest {
     void placementAvoidsFullNodesAndFullShares() {
         startNodes(10, 100, 100);
 
-        assertThat(createAs(ANNA, "anna", 30, 2)).isEmpty();
+        assertThat(createAs(ANNA, "anna", 20, 2)).isEmpty();
         assertThat(replicasOn(1)).isEqualTo(8);
-        assertThat(create("orders", 30, 2)).isEmpty();
+        assertThat(create("orders", 20, 2)).isEmpty();
         assertThat(replicasOn(1)).isEqualTo(10);
     }
 
@@ -73,7 +73,7 @@ class ReplicaLimitValidatorTest {
         assertThat(create("orders", 40, 1)).isEmpty();
         assertThat(reassign(2, 2)).isEmpty();
 
-        start(1, 10);
+        start(1, 15);
 
         assertThat(create("more", 5, 1)).isEmpty();
         assertThat(reassign(1, 1)).contains("node 1 would host 20");
@@ -96,14 +96,23 @@ class ReplicaLimitValidatorTest {
     void smallestNodeLimitsTheMetadataOfTheCluster() {
         startNodes(5, 1_000);
 
-        assertThat(create("orders", 101, 1)).contains("the metadata of 100;");
-        assertThat(createAs(ANNA, "anna", 81, 1)).contains("in the cluster", "limit 100)");
-        assertThat(createAs(ANNA, "anna", 80, 1)).isEmpty();
-        assertThat(create("orders", 20, 1)).isEmpty();
+        assertThat(create("orders", 21, 1)).contains("63 replicas", "the metadata of 60;");
+        assertThat(createAs(ANNA, "anna", 17, 1)).contains("in the cluster", "limit 60)");
+        assertThat(createAs(ANNA, "anna", 16, 1)).isEmpty();
+        assertThat(createAs(ANNA, "more", 1, 1)).contains("in the cluster");
+        assertThat(create("orders", 4, 1)).isEmpty();
+        assertThat(create("more", 1, 1)).contains("63 replicas");
     }
 
     @Test
-    void limitIsNeitherSentNorStoredWhileOlderNodesMayRun() {
+    void nodesWithUnknownHeapsLimitTheCluster() {
+        image = ControllerFixtures.live(5);
+
+        assertThat(create("orders", 40_001, 1)).contains("the metadata of 120000;", "--finalize");
+    }
+
+    @Test
+    void limitIsStoredOnlyAfterTheUpgradeAndWithoutARestart() {
         image =
                 ClusterImage.EMPTY.with(
                         List.of(
@@ -116,6 +125,20 @@ class ReplicaLimitValidatorTest {
         assertThat(decide(registration(1, 40_000))).isEmpty();
         image = image.with(List.of(new BrokerUnfenced(1, 1)));
         assertThat(create("orders", 10_001, 1)).contains("only 10000", "--finalize");
+        var report = new ControllerCommand.ReportReplicaLimit(1, new UUID(1, 40_000), 40_000);
+        assertThat(decide(report)).contains("feature level 9");
+
+        image =
+                image.with(
+                        List.of(
+                                new FeatureLevelSet(
+                                        FeatureLevelSet.WEIR_VERSION,
+                                        FeatureLevelSet.GROWTH_LEVEL)));
+        assertThat(decide(new ControllerCommand.ReportReplicaLimit(1, new UUID(7, 7), 5)))
+                .contains("stale incarnation");
+        assertThat(decide(report)).isEmpty();
+        assertThat(image.brokers().broker(1).orElseThrow().isFenced()).isFalse();
+        assertThat(create("orders", 40_001, 1)).contains("only 40000");
     }
 
     private void startNodes(int... limits) {

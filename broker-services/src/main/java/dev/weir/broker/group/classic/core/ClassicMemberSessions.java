@@ -4,11 +4,11 @@ package dev.weir.broker.group.classic.core;
 import org.jspecify.annotations.Nullable;
 
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -17,8 +17,12 @@ import java.util.stream.Stream;
 /// id.
 final class ClassicMemberSessions {
 
-    private final Map<String, ClassicMemberSession> byId = new LinkedHashMap<>();
-    private final Map<String, String> idByInstance = new HashMap<>();
+    private Map<String, ClassicMemberSession> byId = new LinkedHashMap<>();
+    private final Map<String, String> idByInstance = new TreeMap<>();
+
+    /// The removals since [#byId] was copied, which is the only way to shrink its table.
+    private int removals;
+
     private long sizeBytes;
     private long heapBytes;
     private long revision;
@@ -48,6 +52,10 @@ final class ClassicMemberSessions {
 
     void remove(String memberId) {
         @Nullable ClassicMemberSession session = byId.remove(memberId);
+        if (++removals > byId.size()) {
+            byId = new LinkedHashMap<>(byId);
+            removals = 0;
+        }
         if (session != null) {
             revision++;
             idByInstance.remove(session.member().instanceId(), memberId);

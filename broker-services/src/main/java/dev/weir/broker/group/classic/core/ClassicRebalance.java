@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.classic.core;
 
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
 /// Runs the rebalances of one classic group: collects JoinGroup requests, starts the next
@@ -17,7 +17,7 @@ final class ClassicRebalance {
     private final PendingMemberIds pendingIds;
 
     /// The ids of the members that have a record in the log.
-    private final Set<String> persistedIds = new HashSet<>();
+    private final Set<String> persistedIds = new TreeSet<>();
 
     private ClassicGroupState state = ClassicGroupState.EMPTY;
     private Generation generation = Generation.NONE;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.group.classic.core;
 
-import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
 
 /// Tracks the member ids that were issued to new members of a classic group but not yet used to
 /// rejoin (KIP-394). A rebalance waits for these members until a short timeout expires.
@@ -18,7 +18,7 @@ final class PendingMemberIds {
     }
 
     private final int timeoutMs;
-    private final Map<String, PendingId> ids = new HashMap<>();
+    private final Map<String, PendingId> ids = new TreeMap<>();
 
     /// @param timeoutMs how long an id stays pending after the response with it is sent
     PendingMemberIds(int timeoutMs) {

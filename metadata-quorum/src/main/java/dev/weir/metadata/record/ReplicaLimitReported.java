@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.metadata.record;
+
+import dev.weir.metadata.common.ArgumentChecks;
+
+/// A metadata record that adds the limit on replicas to the registration of a broker that started
+/// below [FeatureLevelSet#GROWTH_LEVEL]. The broker keeps its session and its leaderships.
+///
+/// @param maxReplicas the number of replicas that fit the process's heap; at least 1
+public record ReplicaLimitReported(int nodeId, long registrationNumber, int maxReplicas)
+        implements MetadataRecord {
+
+    public ReplicaLimitReported {
+        ArgumentChecks.atLeast(1, nodeId, "nodeId");
+        ArgumentChecks.atLeast(1, registrationNumber, "registrationNumber");
+        ArgumentChecks.atLeast(1, maxReplicas, "maxReplicas");
+    }
+}
