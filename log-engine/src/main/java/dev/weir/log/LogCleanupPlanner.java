@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
@@ -69,6 +70,12 @@ final class LogCleanupPlanner {
 
     /// See [CompactionTask#remainingTombstoneOffset], for the same pass.
     private volatile long remainingTombstoneOffset = Long.MAX_VALUE;
+
+    /// Whether the running pass may remove tombstones. Otherwise it cannot tell what blocks them.
+    private boolean isPurgingTombstones;
+
+    /// See [CompactionTask#blockingBatchOffset], for the last complete pass that could tell, or -1.
+    private volatile long blockingBatchOffset = -1;
 
     LogCleanupPlanner(
             SegmentedLog log,
@@ -274,6 +281,7 @@ final class LogCleanupPlanner {
                                 nowMs,
                                 throttle));
         runningCompaction = run;
+        isPurgingTombstones = mayRemoveTombstones;
         return Optional.of(run);
     }
 
@@ -310,6 +318,20 @@ final class LogCleanupPlanner {
         return log.config().compaction().isEnabled()
                 ? backlogOf(sealedSegmentsBeyondMinLag(nowMs), nowMs)
                 : CompactionBacklog.NONE;
+    }
+
+    /// See [PartitionLog#blockingBatchOffset]. Thread-safe.
+    OptionalLong blockingBatchOffset() {
+        long offset = blockingBatchOffset;
+        // Retention or a truncation may have removed the batch since the pass.
+        var all = log.segments().all();
+        boolean isInLog =
+                !all.isEmpty()
+                        && offset >= all.getFirst().baseOffset()
+                        && offset < compactionFile.cleanedEndOffset();
+        return isInLog && log.config().compaction().isEnabled()
+                ? OptionalLong.of(offset)
+                : OptionalLong.empty();
     }
 
     /// See [PartitionLog#isCompactionCatchingUp]. A deadline does not count, because a short
@@ -425,6 +447,9 @@ final class LogCleanupPlanner {
             if (run.madeProgress()) {
                 hasRemainder = run.hasRemainder();
                 remainingTombstoneOffset = run.remainingTombstoneOffset().orElse(Long.MAX_VALUE);
+                if (isPurgingTombstones) {
+                    blockingBatchOffset = run.blockingBatchOffset().orElse(-1);
+                }
                 log.onCompacted(compactionFile.state().cleanedEndOffset());
             }
             updateBackoff(run);

@@ -546,6 +546,13 @@ public final class PartitionLog implements AutoCloseable {
         return cleaner.backlog(nowMs);
     }
 
+    /// Returns the base offset of a batch that compaction cannot rewrite, if expired tombstones
+    /// stay because of it. Empty until a pass since the opening of the log has found it.
+    /// Thread-safe; does not block.
+    public OptionalLong blockingBatchOffset() {
+        return cleaner.blockingBatchOffset();
+    }
+
     /// Returns whether the pass that has just ended should be followed by another at full speed: it
     /// had no space for all keys, or half of the log, and more than a segment, is dirty again.
     ///

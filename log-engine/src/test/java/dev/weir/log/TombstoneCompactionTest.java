@@ -1,29 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
-import static dev.weir.record.RecordBatchFormat.HEADER_BYTES;
-
 import static org.assertj.core.api.Assertions.assertThat;
-
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.log.sim.SimulatedDisk;
-import dev.weir.record.Compression;
-import dev.weir.record.RecordBatch;
-import dev.weir.record.RecordBatchBuilder;
-import dev.weir.record.RecordBatchFormat;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.xerial.snappy.Snappy;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 
 /// Tests that a tombstone is removed, but only after the records that it deletes.
 class TombstoneCompactionTest {
@@ -66,9 +55,11 @@ class TombstoneCompactionTest {
         runPasses(4);
 
         assertThat(keys()).filteredOn("k1"::equals).hasSize(2);
+        assertThat(keyed.log.blockingBatchOffset()).hasValue(0);
         deleteKeys("k", 64);
         runPasses(3);
         assertThat(keys()).containsOnly("filler");
+        assertThat(keyed.log.blockingBatchOffset()).isEmpty();
     }
 
     @Test
@@ -113,6 +104,36 @@ class TombstoneCompactionTest {
     }
 
     @Test
+    void batchThatKeepsNoTombstoneIsNotReported() throws IOException {
+        appendWellCompressedBatch(0);
+        runPasses(1);
+        keyed.put("k1", "newer");
+
+        runPasses(1);
+
+        assertThat(keys()).filteredOn("k1"::equals).hasSize(2);
+        assertThat(keyed.log.blockingBatchOffset()).isEmpty();
+    }
+
+    @Test
+    void reportOutlastsAPassThatKeepsAllTombstonesButNotATruncation() throws IOException {
+        appendWellCompressedBatch(0);
+        keyed.put("k1", null);
+        runPasses(2);
+        keyed.put("filler", "value");
+        keyed.log.sealForCompaction(5_000);
+        keyed.flush();
+        long end = keyed.log.durableEndOffset();
+
+        keyed.finish(
+                keyed.log.beginCompaction(end, 5_000, false, () -> true, _ -> {}).orElseThrow());
+        assertThat(keyed.log.blockingBatchOffset()).hasValue(0);
+
+        keyed.log.truncateTo(0);
+        assertThat(keyed.log.blockingBatchOffset()).isEmpty();
+    }
+
+    @Test
     void tombstoneAtATruncatedOffsetIsRemoved() {
         runPasses(5);
         keyed.log.truncateTo(0);
@@ -142,30 +163,7 @@ class TombstoneCompactionTest {
         return CompactedLogFixture.records(keyed.log).stream().map(Map.Entry::getKey).toList();
     }
 
-    /// Appends the keys `k0` to `k63` in one Snappy block, as librdkafka does. Weir writes smaller
-    /// blocks, each of which repeats what the values have in common.
     private void appendWellCompressedBatch(int uniqueBytes) throws IOException {
-        var random = new Random(1);
-        var value = new byte[7_000];
-        var unique = new byte[uniqueBytes];
-        random.nextBytes(value);
-        var builder = new RecordBatchBuilder(Compression.NONE, 1 << 20);
-        for (int i = 0; i < 64; i++) {
-            random.nextBytes(unique);
-            System.arraycopy(unique, 0, value, 0, uniqueBytes);
-            builder.tryAppend(1_000, ("k" + i).getBytes(UTF_8), value, List.of());
-        }
-        var plain = builder.build();
-        var records = new byte[plain.limit() - HEADER_BYTES];
-        plain.get(HEADER_BYTES, records);
-        var block = Snappy.compress(records);
-        var batch = ByteBuffer.allocate(HEADER_BYTES + block.length);
-        batch.put(plain.limit(HEADER_BYTES)).put(block).flip();
-        batch.putInt(
-                RecordBatchFormat.BATCH_LENGTH_POSITION,
-                batch.limit() - RecordBatchFormat.LENGTH_PREFIX_BYTES);
-        batch.putShort(RecordBatchFormat.ATTRIBUTES_POSITION, (short) Compression.SNAPPY.id());
-        batch.putInt(RecordBatchFormat.CRC_POSITION, RecordBatch.at(batch, 0).computeCrc());
-        keyed.log.append(batch, 0, 0);
+        keyed.log.append(WellCompressedBatch.of(uniqueBytes), 0, 0);
     }
 }

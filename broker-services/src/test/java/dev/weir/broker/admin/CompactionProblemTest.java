@@ -10,6 +10,7 @@ import dev.weir.replica.storage.CompactionStatus;
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 class CompactionProblemTest {
@@ -26,8 +27,25 @@ class CompactionProblemTest {
         assertThat(CompactionProblem.of(List.of(shrinking), ClusterImage.EMPTY)).isEmpty();
     }
 
+    @Test
+    void blockingBatchIsReportedBesideABacklog() {
+        var blocked =
+                new CompactionStatus(
+                        new TopicIdPartition(new UUID(1, 2), 7), 0, false, OptionalLong.of(42));
+
+        var problem =
+                CompactionProblem.of(List.of(blocked, status(1, 1, true)), ClusterImage.EMPTY)
+                        .orElseThrow();
+
+        assertThat(problem.message()).contains("does not keep up", "-7 (", "batch at offset 42");
+        assertThat(problem.remedy()).contains("WEIR_HEAP", "every key of the batch");
+    }
+
     private static CompactionStatus status(int partition, long bytes, boolean isBehind) {
         return new CompactionStatus(
-                new TopicIdPartition(new UUID(1, 2), partition), bytes, isBehind);
+                new TopicIdPartition(new UUID(1, 2), partition),
+                bytes,
+                isBehind,
+                OptionalLong.empty());
     }
 }

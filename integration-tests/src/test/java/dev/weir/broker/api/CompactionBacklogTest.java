@@ -8,9 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.NewTopic;
+import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.Transaction;
 import dev.weir.client.WeirClient;
+import dev.weir.log.WellCompressedBatch;
 import dev.weir.replica.Clocks;
 
 import org.junit.jupiter.api.Tag;
@@ -19,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -87,6 +90,48 @@ class CompactionBacklogTest {
             await("the end of the finding").until(() -> !health(client).contains(FINDING));
             await("compaction").until(() -> backlogBytes(node) == 0);
         }
+    }
+
+    @Test
+    @Tag("long")
+    void batchThatKeepsDeletedKeysIsAHealthFindingUntilItsKeysAreWrittenAgain(
+            @TempDir Path directory) throws IOException {
+        var settings = Map.of("log.retention.check.interval.ms", "100");
+        var configs =
+                Map.of(
+                        "cleanup.policy",
+                        "compact",
+                        "delete.retention.ms",
+                        "0",
+                        "max.compaction.lag.ms",
+                        "100");
+        try (var node = TestCluster.singleNode(directory, settings);
+                var client = WeirClient.connect(node.address());
+                var producer = client.producer(ProducerConfig.DEFAULT)) {
+            client.admin().createTopic(new NewTopic("table", 1, 1, configs));
+            new TestApiClient(node.channel())
+                    .append(TestApiClient.topic("table"), WellCompressedBatch.of(0));
+            producer.send(tombstone("k1")).join();
+
+            // A tombstone expires only in a later pass, which needs a new record.
+            await("the finding")
+                    .until(
+                            () -> {
+                                producer.send(tombstone("other")).join();
+                                return health(client).contains("deleted keys stay in table-0");
+                            });
+            await("compaction").until(() -> backlogBytes(node) == 0);
+            assertThat(health(client)).contains(FINDING, "batch at offset 0");
+
+            for (int i = 0; i < 64; i++) {
+                producer.send(tombstone("k" + i)).join();
+            }
+            await("the end of the finding").until(() -> !health(client).contains(FINDING));
+        }
+    }
+
+    private static ProducerRecord tombstone(String key) {
+        return ProducerRecord.of("table", key.getBytes(StandardCharsets.UTF_8), null);
     }
 
     private static void createTable(WeirClient client) {

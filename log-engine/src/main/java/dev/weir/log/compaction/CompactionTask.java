@@ -147,7 +147,7 @@ public final class CompactionTask implements Runnable {
     }
 
     /// Returns the base offset of a batch that could not be read or rewritten, and therefore keeps
-    /// all later tombstones beyond their retention time.
+    /// later tombstones beyond their retention time. Empty if none of them has expired.
     public OptionalLong blockingBatchOffset() {
         return tombstones.blockingOffset();
     }

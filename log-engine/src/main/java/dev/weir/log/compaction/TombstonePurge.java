@@ -17,6 +17,7 @@ final class TombstonePurge {
 
     private final long initialPurgeOffset;
     private final long startOffset;
+    private final long expiredEndOffset;
 
     /// Tombstones below this offset have expired, and follow no record that had to be kept.
     private long horizon;
@@ -25,7 +26,7 @@ final class TombstonePurge {
     private long mappedEndOffset = Long.MAX_VALUE;
 
     private long purgeOffset;
-    private boolean isBlocked;
+    private long lastExpiredOffset = -1;
 
     /// @param initialPurgeOffset the log's purge offset before the pass
     /// @param startOffset an offset below which the log has no tombstone
@@ -33,6 +34,7 @@ final class TombstonePurge {
     TombstonePurge(long initialPurgeOffset, long startOffset, long horizon) {
         this.initialPurgeOffset = initialPurgeOffset;
         this.startOffset = startOffset;
+        this.expiredEndOffset = horizon;
         this.horizon = horizon;
     }
 
@@ -62,13 +64,13 @@ final class TombstonePurge {
 
     /// Keeps all tombstones from a batch on, because it may still have a record that they delete.
     void stopAt(RecordBatch batch) {
-        isBlocked |= batch.baseOffset() < horizon;
         horizon = Math.min(horizon, batch.baseOffset());
     }
 
-    /// Returns the base offset of the first batch in the expired range that [#stopAt] received.
+    /// Returns the base offset of the first batch that [#stopAt] received, if an expired tombstone
+    /// stays because of it.
     OptionalLong blockingOffset() {
-        return isBlocked ? OptionalLong.of(horizon) : OptionalLong.empty();
+        return lastExpiredOffset >= horizon ? OptionalLong.of(horizon) : OptionalLong.empty();
     }
 
     /// Returns the offset of the first tombstone that stays only because the map was full. It lies
@@ -81,6 +83,9 @@ final class TombstonePurge {
 
     /// Returns whether a tombstone may be removed, and if so raises [#purgeOffset] above it.
     boolean tryPurge(long offset) {
+        if (offset < expiredEndOffset) {
+            lastExpiredOffset = Math.max(lastExpiredOffset, offset);
+        }
         if (!overlaps(offset, offset + 1)) {
             return false;
         }

@@ -518,6 +518,7 @@ public final class LocalPartition implements Partition {
                 && !view.isAheadOfLeader()
                 && !processor.isRequiredFollowerLow()
                 && !isCompactionBehind()
+                && log.blockingBatchOffset().isEmpty()
                 && log.failure().isEmpty()
                 && fault().isEmpty();
     }

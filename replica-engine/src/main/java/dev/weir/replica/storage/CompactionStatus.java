@@ -3,8 +3,15 @@ package dev.weir.replica.storage;
 
 import dev.weir.common.TopicIdPartition;
 
-/// An open replica that is due for compaction.
+import java.util.OptionalLong;
+
+/// An open replica that is due for compaction, or cannot remove its expired tombstones.
 ///
 /// @param backlogBytes the size of the segments that it has to compact
 /// @param isBehind whether that backlog keeps growing or has stalled
-public record CompactionStatus(TopicIdPartition partition, long backlogBytes, boolean isBehind) {}
+/// @param blockingBatchOffset see [dev.weir.log.PartitionLog#blockingBatchOffset]
+public record CompactionStatus(
+        TopicIdPartition partition,
+        long backlogBytes,
+        boolean isBehind,
+        OptionalLong blockingBatchOffset) {}

@@ -285,7 +285,8 @@ public final class DataDirectories implements AutoCloseable {
         return directories.stream().map(DataDirectory::scrubber).toList();
     }
 
-    /// Returns the open replicas that are due for compaction, in no order. Does not block.
+    /// Returns the open replicas that are due for compaction or cannot remove their expired
+    /// tombstones, in no order. Does not block.
     public List<CompactionStatus> dueCompactions() {
         return directories.stream().flatMap(each -> each.dueCompactions().stream()).toList();
     }

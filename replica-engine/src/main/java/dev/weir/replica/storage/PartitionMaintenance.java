@@ -80,10 +80,11 @@ final class PartitionMaintenance {
         var due = new ArrayList<CompactionStatus>();
         for (var partition : active.list()) {
             long bytes = partition.compactionBacklog().bytes();
-            if (bytes > 0) {
+            var blocking = partition.log().blockingBatchOffset();
+            if (bytes > 0 || blocking.isPresent()) {
                 due.add(
                         new CompactionStatus(
-                                partition.id(), bytes, partition.isCompactionBehind()));
+                                partition.id(), bytes, partition.isCompactionBehind(), blocking));
             }
         }
         return due;

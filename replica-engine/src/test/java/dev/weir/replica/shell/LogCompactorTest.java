@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.log.LogConfig;
 import dev.weir.log.LogException;
 import dev.weir.log.RetentionPolicy;
+import dev.weir.log.WellCompressedBatch;
 import dev.weir.log.compaction.CompactionConfig;
 import dev.weir.replica.core.Acks;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+
+import java.io.IOException;
 
 class LogCompactorTest {
 
@@ -111,6 +114,27 @@ class LogCompactorTest {
         node.disk.corruptCache(node.log.segments().getFirst().file(), 65, 1);
 
         assertThat(node.partition.scrub(0, _ -> {}).repairedRanges()).isOne();
+    }
+
+    /// Health reports only the partitions that are not idle.
+    @Test
+    void partitionThatCannotRemoveTombstonesDoesNotBecomeIdle() throws IOException {
+        var node = cluster.leader();
+        node.produce("batch", WellCompressedBatch.of(0), Acks.ALL);
+        node.produce("tombstone", TestBatches.keyed("k1", null), Acks.ALL);
+        cluster.settle();
+        assertThat(node.partition.isQuiescent()).isTrue();
+
+        for (int pass = 0; pass < 2; pass++) {
+            do {
+                fillSegments();
+            } while (node.partition.compactionBacklog().isEmpty());
+            node.partition.checkCompaction();
+            cluster.settle();
+        }
+
+        assertThat(node.log.blockingBatchOffset()).hasValue(0);
+        assertThat(node.partition.isQuiescent()).isFalse();
     }
 
     private void fillSegments() {
