@@ -887,6 +887,7 @@ public final class PartitionLog implements AutoCloseable {
                 log.flushForClose();
             }
         } finally {
+            log.tryStoreJournaledEpochs();
             closeWithoutFlush();
             directory.onLogClosed(this);
         }

@@ -934,6 +934,10 @@ final class SegmentedLog {
                         .isPresent();
     }
 
+    void tryStoreJournaledEpochs() {
+        stateFiles.tryStoreJournaledEpochs();
+    }
+
     /// Marks the log as closed and releases its files. Flushes only the batches that are in the
     /// journal, which cannot flush a released segment.
     void closeWithoutFlush() {

@@ -150,18 +150,19 @@ class ManyLogsFlushCountTest {
     }
 
     @Test
-    void journalKeepsAnEpochUntilThereIsSpaceForItsHistory() {
+    void journalKeepsAnEpochWithoutSpaceForItsHistoryUntilItIsReleased() {
         appendAsGroup(1);
         append(1, 3, directory::journalFlush);
         rejectEpochWrites();
 
-        directory.journal().release();
+        IntStream.range(0, 100).forEach(_ -> directory.journal().checkpoint());
         assertThat(directory.journal().statistics().usedBytes()).isPositive();
+        directory.journal().release();
+        assertThat(directory.journal().statistics().usedBytes()).isZero();
 
         disk.inject(_ -> new DiskFault.None());
         directory.journal().replaceIfLost();
         directory.checkpoint();
-        assertThat(directory.journal().statistics().usedBytes()).isZero();
         assertThat(logs.getFirst().isCheckpointed()).isTrue();
     }
 
@@ -209,11 +210,9 @@ class ManyLogsFlushCountTest {
     void epochsOfDeletedLogAreNotWrittenForItsSuccessor() {
         appendAsGroup(1);
         append(1, 3, directory::journalFlush);
-        rejectEpochWrites();
         var partition = logs.getFirst().partition();
         directory.delete(partition);
         directory.files(partition).create();
-        disk.inject(_ -> new DiskFault.None());
 
         directory.journal().release();
 

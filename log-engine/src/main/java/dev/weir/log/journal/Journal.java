@@ -12,9 +12,11 @@ import org.slf4j.LoggerFactory;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntConsumer;
@@ -90,6 +92,10 @@ public final class Journal {
 
     @GuardedBy("checkpointLock")
     private long checkpointWrittenBytes;
+
+    /// The tasks of [JournalEntry#storeEpochs] for which [#flushAllSegments] found no space.
+    @GuardedBy("checkpointLock")
+    private final Queue<Runnable> unstoredEpochs = new ArrayDeque<>();
 
     /// Totals since the directory was opened, and the current usage.
     ///
@@ -301,6 +307,31 @@ public final class Journal {
         contents.onFlushed();
     }
 
+    /// Prepares the removal of the journal. An epoch history needs a new file, for which a full
+    /// disk may have space only after that removal, so [#replaceIfLost] tries it again.
+    @GuardedBy("checkpointLock")
+    private void flushAllSegments() {
+        while (contents.oldest().isPresent()) {
+            var entry = contents.beginFlush();
+            entry.batches().flushJournaled();
+            unstoredEpochs.add(entry.storeEpochs());
+            contents.onFlushed();
+        }
+        tryStoreEpochs();
+    }
+
+    @GuardedBy("checkpointLock")
+    private void tryStoreEpochs() {
+        try {
+            while (!unstoredEpochs.isEmpty()) {
+                unstoredEpochs.element().run();
+                unstoredEpochs.remove();
+            }
+        } catch (LogException.DiskFullException | LogException.ResourcesExhaustedException e) {
+            LOG.debug("Leader epochs in {} are stored later", directory, e);
+        }
+    }
+
     @GuardedBy("checkpointLock")
     private void flushSegmentsAsGroup() {
         contents.latestEntries().stream()
@@ -340,6 +371,7 @@ public final class Journal {
             if (current != null && (isRetired || detectLoss(current))) {
                 discard(current);
             }
+            tryStoreEpochs();
         } catch (LogException.DiskFullException | LogException.ResourcesExhaustedException e) {
             LOG.debug("The check of the journal of {} is repeated later", directory, e);
         } finally {
@@ -400,9 +432,7 @@ public final class Journal {
 
     @GuardedBy("checkpointLock")
     private void discard(JournalFile lost) {
-        while (contents.oldest().isPresent()) {
-            flushOldestSegment();
-        }
+        flushAllSegments();
         JournalFile.remove(disk, directory);
         writeLock.lock();
         try {
@@ -430,9 +460,7 @@ public final class Journal {
         close();
         checkpointLock.lock();
         try {
-            while (contents.oldest().isPresent()) {
-                flushOldestSegment();
-            }
+            flushAllSegments();
             JournalFile.remove(disk, directory);
         } finally {
             checkpointLock.unlock();

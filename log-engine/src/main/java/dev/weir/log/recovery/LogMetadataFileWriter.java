@@ -101,15 +101,18 @@ public final class LogMetadataFileWriter {
         }
     }
 
-    /// Stores the journaled epochs if possible, and drops all later writes, because another log may
-    /// use the directory's name.
+    /// Drops all later writes, because another log may use the directory's name.
     public void close() {
+        beginGeneration(CLOSED);
+    }
+
+    /// Like [#storeJournaledEpochs], for a log that must close even if the disk is full or failed.
+    public void tryStoreJournaledEpochs() {
         try {
             storeJournaledEpochs();
         } catch (LogException _) {
             // The recovery point stays below the new epoch, so recovery reads it from the batches.
         }
-        beginGeneration(CLOSED);
     }
 
     /// Records that the batches from `fromOffset` on are about to be offered to the journal. Called
