@@ -683,8 +683,8 @@ public record BrokerConfigKey<T>(
                     "",
                     "0",
                     "The number of threads in each of these pools: partition workers,"
-                            + " disk readers (at least 2), record encoders and log recovery. 0"
-                            + " means one thread per CPU core.");
+                            + " disk readers (at least 2), record encoders and log recovery (at"
+                            + " least 4). 0 means one thread per CPU core.");
     public static final BrokerConfigKey<Integer> EVENT_LOOP_THREADS =
             optional(
                     "event.loop.threads",

@@ -69,7 +69,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     private final BrokerLifecycle lifecycle;
     private final BrokerContext node;
     private final RecentWrites recentWrites = new RecentWrites();
-    private final ScanPacer scanPacer = new ScanPacer();
+
     private final ScheduledThreadPoolExecutor executor;
     private final CompletableFuture<Void> live = new CompletableFuture<>();
     private final CompletableFuture<Integer> leadersMoved = new CompletableFuture<>();
@@ -83,6 +83,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     /// The stall state that was last logged.
     private boolean isStalled;
 
+    private ScanPacer scanPacer = new ScanPacer();
     private long lastScanMs = nowMs();
     private boolean hasAppliedImage;
     private boolean isClosing;
@@ -149,6 +150,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
                         // The controller must know the faults of the opened logs before this node
                         // is live.
                         hasAppliedImage = true;
+                        scanPacer = new ScanPacer();
                         scanPartitions();
                     }
                     step(new LifecycleEvent.ImageApplied(image));
@@ -226,7 +228,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
 
     private void tick() {
         nextTick = null;
-        if (nowMs() - lastScanMs >= SCAN_INTERVAL_MS && scanPacer.isDue(nowMs())) {
+        if (nowMs() - lastScanMs >= SCAN_INTERVAL_MS) {
             scanPartitions();
         }
         step(new LifecycleEvent.Tick());
@@ -240,6 +242,12 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     private void scanPartitions() {
         lastScanMs = nowMs();
         try {
+            boolean wasStalled = isStalled;
+            updateStalled();
+            // A hung disk delays the writes of other nodes, so its report does not wait.
+            if (isStalled == wasStalled && !scanPacer.isDue(lastScanMs)) {
+                return;
+            }
             var active = node.partitions().active();
             pollFaults(active);
             sampleWrites(active);
@@ -280,12 +288,11 @@ public final class BrokerLifecycleManager implements AutoCloseable {
     /// its cause.
     private void pollFaults(Collection<Partition> active) {
         var current = new TreeMap<TopicIdPartition, ReplicaFault>();
-        var stalled = updateStalled();
         for (var partition : active) {
             var fault = partition.fault();
             if (fault.isPresent()) {
                 current.put(partition.id(), toReplicaFault(fault.get()));
-            } else if (stalled && awaitsFlush(partition.status())) {
+            } else if (isStalled && awaitsFlush(partition.status())) {
                 current.put(partition.id(), ReplicaFault.SLOW);
             }
         }
@@ -299,7 +306,7 @@ public final class BrokerLifecycleManager implements AutoCloseable {
         return status.durableEndOffset() < status.logEndOffset();
     }
 
-    private boolean updateStalled() {
+    private void updateStalled() {
         long ageMs = node.stallMs().getAsLong();
         if (isStalled != ageMs > STALL_THRESHOLD_MS) {
             isStalled = !isStalled;
@@ -312,7 +319,6 @@ public final class BrokerLifecycleManager implements AutoCloseable {
                 LOG.info("The node is no longer stalled");
             }
         }
-        return isStalled;
     }
 
     private static ReplicaFault toReplicaFault(PartitionStatus.Fault fault) {

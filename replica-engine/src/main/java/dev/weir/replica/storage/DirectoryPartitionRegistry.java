@@ -297,9 +297,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
             if (opening.isPresent()) {
                 var activation = afterRemoval(change.id(), opening.get());
                 // The node is fenced until all its logs are open. Replicas that started earlier
-                // would
-                // take most of the processor time with timers and attempts to reach outdated
-                // leaders.
+                // would slow that down with timers and attempts to reach outdated leaders.
                 opened.add(isFirstImage ? activation : activation.thenApply(Activation::runNow));
             }
         }

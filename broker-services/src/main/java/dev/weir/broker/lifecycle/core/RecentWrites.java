@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /// Finds the recently written partitions for [Heartbeat#writtenPartitions], by comparing log end
-/// offsets between heartbeats. An append therefore costs nothing extra.
+/// offsets between samples. An append therefore costs nothing extra.
 ///
 /// Not thread-safe. Its size is that of the latest sample.
 public final class RecentWrites {
