@@ -56,9 +56,14 @@ final class PartitionLoads {
     Work failover(GrowthLoad load, int partitions, PacedProducer bystander) throws Exception {
         var created = createPartitions(partitions);
         int controller = clients.admin().describeMetadataQuorum().quorumInfo().get().leaderId();
+        // After the failure, these clients would request the metadata of all topics again and
+        // again.
+        clients.close();
         int node =
                 load == GrowthLoad.CONTROLLER_FAILOVER ? controller : controller % load.nodes() + 1;
         if (load != GrowthLoad.BUSY_FAILOVER) {
+            // A node treats a partition as idle only 10 to 15 s after its last write.
+            WaitUtils.settle(FAILOVER_MARGIN_MS);
             return results -> results.put(PAUSE, pauseMs(node, bystander));
         }
         return results -> {
