@@ -522,6 +522,7 @@ public final class DataDirectory implements AutoCloseable {
             Predicate<TopicIdPartition> isReassigned,
             Runnable onRecorded) {
         applied = new AppliedImage(timelines, offset);
+        partitions.onImageApplied();
         if (!failed.get() && strays.isOriginOutdated(timelines)) {
             runInBackground(
                     () -> {

@@ -329,6 +329,11 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
         }
     }
 
+    /// Records an image that may not have reached [#apply], because it assigns nothing here.
+    void onImageApplied() {
+        hasCompletedFirstImage = true;
+    }
+
     /// Returns whether this process has tried to open the log of every assigned partition.
     boolean hasOpenedAllLogs() {
         return hasCompletedFirstImage && open.values().stream().noneMatch(Partition::isUnopened);

@@ -56,6 +56,7 @@ import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
@@ -402,8 +403,9 @@ class DataDirectoryTest {
         otherBoot.close();
     }
 
-    @Test
-    void stopBeforeTheLogsAreRecoveredDoesNotHideACrash() {
+    @ParameterizedTest
+    @CsvSource({"false, SYSTEM_CRASH", "true, CLEAN"})
+    void stopAfterACrashIsCleanOnlyOnceAnImageIsApplied(boolean isApplied, LastShutdown expected) {
         var simulated = new SimulatedDisk();
         var path = Path.of("/data");
         DataDirectory.format(simulated, path, path.resolve("metadata"), IDENTITY);
@@ -413,12 +415,15 @@ class DataDirectoryTest {
             crashed = simulated.crashed(CrashPolicy.all());
         }
 
-        try (var stoppedEarly = open(crashed, path, BOOT, Clocks.SYSTEM)) {
-            stoppedEarly.onRegistered(2);
+        try (var second = open(crashed, path, BOOT, Clocks.SYSTEM)) {
+            second.onRegistered(2);
+            if (isApplied) {
+                second.onImageApplied(TimelineHistory.NONE, 2, _ -> false, () -> {});
+            }
         }
 
         try (var rebooted = open(crashed, path, new BootId("boot-2"), Clocks.SYSTEM)) {
-            assertThat(rebooted.startupState().lastShutdown()).isEqualTo(LastShutdown.SYSTEM_CRASH);
+            assertThat(rebooted.startupState().lastShutdown()).isEqualTo(expected);
         }
     }
 
