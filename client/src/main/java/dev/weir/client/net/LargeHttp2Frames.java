@@ -7,7 +7,6 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalNettyChannelCredentials;
 import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.InternalProtocolNegotiator;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -190,11 +189,12 @@ public final class LargeHttp2Frames {
             if (http2Context != null) {
                 ctx.pipeline().remove(this);
                 var settings = new Http2Settings().maxFrameSize(MAX_FRAME_BYTES);
-                // A failed write closes the connection, which fails its calls.
-                connection
-                        .encoder()
-                        .writeSettings(http2Context, settings, http2Context.newPromise())
-                        .addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
+                // The write fails if this read is a TLS alert. Closing the connection for that
+                // would keep gRPC from reporting the alert as the cause.
+                var unused =
+                        connection
+                                .encoder()
+                                .writeSettings(http2Context, settings, http2Context.newPromise());
             }
             ctx.fireChannelRead(message);
         }
