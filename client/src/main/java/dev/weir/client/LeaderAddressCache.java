@@ -34,6 +34,11 @@ final class LeaderAddressCache {
                 .map(leaders -> leaders.addresses.get(partition.partition()));
     }
 
+    /// Forgets the leaders of a topic.
+    void remove(String topic) {
+        byTopic.remove(topic);
+    }
+
     /// Replaces the leaders of a topic.
     void put(TopicDescription topic) {
         var addresses =

@@ -69,7 +69,11 @@ public final class Reader implements AutoCloseable {
         this.config = config;
         this.decoder = new FetchedBatchDecoder(config);
         this.nodes = nodes;
-        this.rpc = new RetryingRpcClient(nodes, connection.requestTimeout());
+        this.rpc =
+                new RetryingRpcClient(
+                        nodes,
+                        connection.requestTimeout(),
+                        new LeaderAddressCache(System::nanoTime));
         this.subscriptions = new FetchSubscriptionManager(config, errorPolicy, nodes, events);
     }
 

@@ -5,6 +5,7 @@ import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.DescribeTopicResponse;
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.TopicDescription;
 import dev.weir.client.core.RetryBackoff;
 
@@ -120,13 +121,21 @@ final class RetryingRpcClient {
     ///
     /// @throws ClientException if the partition does not exist
     static String leaderAddress(TopicDescription topic, TopicPartition partition) {
-        for (var each : topic.getPartitionsList()) {
-            if (each.getPartition() == partition.partition()) {
-                return each.getLeaderAddress();
-            }
+        return findPartition(topic, partition.partition())
+                .orElseThrow(
+                        () ->
+                                GrpcErrorMapper.unknownPartition(
+                                        partition.topic(), String.valueOf(partition.partition())))
+                .getLeaderAddress();
+    }
+
+    /// Finds a partition in a topic description, in constant time if it lists them all in order.
+    static Optional<PartitionDescription> findPartition(TopicDescription topic, int index) {
+        var all = topic.getPartitionsList();
+        if (index >= 0 && index < all.size() && all.get(index).getPartition() == index) {
+            return Optional.of(all.get(index));
         }
-        throw GrpcErrorMapper.unknownPartition(
-                partition.topic(), String.valueOf(partition.partition()));
+        return all.stream().filter(each -> each.getPartition() == index).findFirst();
     }
 
     /// Looks up the address of a partition's leader.
@@ -159,7 +168,7 @@ final class RetryingRpcClient {
     }
 
     /// Like [#query], but calls the partition's leader, or a node that forwards to it. The leader
-    /// is looked up for each attempt, unless it is cached.
+    /// is looked up for each attempt, unless it is cached. A failure removes it from the cache.
     <T> T queryLeader(TopicPartition partition, Function<ManagedChannel, T> call) {
         return query(
                 anyChannel -> {
@@ -167,6 +176,9 @@ final class RetryingRpcClient {
                     try {
                         return call.apply(nodes.channel(leader));
                     } catch (io.grpc.StatusRuntimeException e) {
+                        if (leaders != null) {
+                            leaders.remove(partition.topic());
+                        }
                         throw new NodeCallException(leader, e);
                     }
                 });

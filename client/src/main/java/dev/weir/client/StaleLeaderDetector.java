@@ -62,17 +62,19 @@ final class StaleLeaderDetector {
                     || !assignment.partition.topic().equals(response.getTopic().getName())) {
                 continue;
             }
-            for (var partition : response.getTopic().getPartitionsList()) {
-                if (partition.getPartition() == assignment.partition.partition()
-                        && !partition.getLeaderAddress().isEmpty()
-                        && !nodes.route(partition.getLeaderAddress()).equals(stream.node())
-                        && (partition.getLeaderEpoch() > assignment.cursor.leaderEpoch()
-                                || assignment.replica.isOutOfSync(partition))) {
-                    stale.add(assignment);
-                    // The old leader may still report itself as leader, so use another node for the
-                    // next lookup.
-                    nodes.rotateFrom(stream.node());
-                }
+            var partition =
+                    RetryingRpcClient.findPartition(
+                                    response.getTopic(), assignment.partition.partition())
+                            .orElse(null);
+            if (partition != null
+                    && !partition.getLeaderAddress().isEmpty()
+                    && !nodes.route(partition.getLeaderAddress()).equals(stream.node())
+                    && (partition.getLeaderEpoch() > assignment.cursor.leaderEpoch()
+                            || assignment.replica.isOutOfSync(partition))) {
+                stale.add(assignment);
+                // The old leader may still report itself as leader, so use another node for the
+                // next lookup.
+                nodes.rotateFrom(stream.node());
             }
         }
     }

@@ -304,6 +304,18 @@ class ReaderTest {
     }
 
     @Test
+    void endOffsetsDoesNotDescribeTheTopicForEachPartition() {
+        node.createTopic("wide", 100);
+        var partitions =
+                IntStream.range(0, 100).mapToObj(i -> new TopicPartition("wide", i)).toList();
+        try (var reader = client.reader(ReaderConfig.DEFAULT)) {
+            assertThat(reader.endOffsets(partitions)).hasSize(100);
+        }
+        // A description expires after a second.
+        assertThat(node.describeCalls).hasValueLessThan(60);
+    }
+
+    @Test
     void rejectsUnknownTopic() {
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
             reader.assign(new TopicPartition("missing", 0), StartPosition.EARLIEST);
