@@ -61,7 +61,7 @@ final class BackupRestoreCommand extends ClientCommand {
 
     @Option(
             names = "--dry-run",
-            description = "Run all checks and show what would be restored, but change nothing.")
+            description = "Check each topic and show what would be restored, but change nothing.")
     private boolean isDryRun;
 
     @Option(
