@@ -38,7 +38,7 @@ public record LimitUsage(
     /// A [FairShare] rejects an owner that is alone at 67% to 80% of the limit, so a warning at 80%
     /// of the limit itself would come too late.
     ///
-    /// @param limit the limit for all owners together; at least 1, and at least the result
+    /// @param limit the limit for all owners together; at least 1. The result never exceeds it.
     /// @param used the amount of all owners, including `holding`
     /// @param admitsMore whether the resource lets the owner grow, given the amounts in the share
     public static long effectiveLimit(

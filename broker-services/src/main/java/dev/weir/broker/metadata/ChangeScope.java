@@ -14,7 +14,7 @@ import java.util.UUID;
 /// compared in time proportional to the change. Not thread-safe.
 public final class ChangeScope {
 
-    /// The entries beyond one for each partition at which comparing the whole images is cheaper.
+    /// The whole images are compared once the entries exceed the partition count by more than this.
     /// This also bounds the entries of deleted topics.
     private static final int MAX_EXTRA_ENTRIES = 1_000;
 

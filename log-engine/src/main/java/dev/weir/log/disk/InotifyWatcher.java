@@ -19,6 +19,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 ///
 /// All processes of a user share `fs.inotify.max_user_watches`, and many programs fail without a
 /// watch. This process therefore takes at most a quarter of them.
+///
+/// Not thread-safe.
 final class InotifyWatcher implements Disk.Watcher {
 
     /// The file systems that only this host's kernel changes.

@@ -17,7 +17,7 @@ import java.util.UUID;
 ///   their current replicas
 /// @param inSync the partitions that have each node in their ISR
 /// @param directories the current replicas in each log directory
-/// @param paidReplicas `replicas`, divided by [TopicImage#payer]
+/// @param paidReplicas `replicas`, grouped by [TopicImage#payer]
 /// @param clusterReplicas the replicas that count against [TopicLimits#replicasOfCluster], by
 ///   [TopicImage#payer]
 /// @param configBytes the estimated heap for topic configuration, by [TopicImage#payer]

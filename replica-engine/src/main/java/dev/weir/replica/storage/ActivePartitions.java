@@ -184,7 +184,7 @@ final class ActivePartitions {
             }
         }
 
-        /// For a busy partition, this only reads two fields.
+        /// Marks the partition active, and starts its ticks if it needs them.
         void activate() {
             startTicksIfWanted();
             if (quietCheckpoints.get() != 0 && quietCheckpoints.getAndSet(0) == IDLE) {

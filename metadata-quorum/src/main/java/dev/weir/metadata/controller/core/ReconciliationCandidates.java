@@ -21,11 +21,11 @@ import java.util.TreeSet;
 /// - Its leader is on a broker that is not fit to lead.
 ///
 /// The image's totals show whether any broker meets the last two conditions. Only then are all
-/// partitions visited. An instance serves one context.
+/// partitions visited. An instance is valid for one [DecisionContext], and is not thread-safe.
 final class ReconciliationCandidates {
     private final DecisionContext context;
-    private final SortedSet<Integer> doubtfulMembers = new TreeSet<>();
-    private final SortedSet<Integer> doubtfulLeaders = new TreeSet<>();
+    private final SortedSet<Integer> impairedMembers = new TreeSet<>();
+    private final SortedSet<Integer> ineligibleLeaders = new TreeSet<>();
     private long maxCount;
 
     ReconciliationCandidates(DecisionContext context) {
@@ -39,10 +39,10 @@ final class ReconciliationCandidates {
             if (broker == null
                     || !DecisionContext.isActive(broker)
                     || !broker.failedDirectories().isEmpty()) {
-                doubtfulMembers.add(nodeId);
+                impairedMembers.add(nodeId);
                 maxCount += entry.getValue();
             } else if (leaderships > 0 && !context.isFitToLead(nodeId)) {
-                doubtfulLeaders.add(nodeId);
+                ineligibleLeaders.add(nodeId);
                 maxCount += leaderships;
             }
         }
@@ -54,8 +54,8 @@ final class ReconciliationCandidates {
     }
 
     /// Returns the ISR members whose broker is inactive or has a failed directory.
-    SortedSet<Integer> doubtfulMembers() {
-        return new TreeSet<>(doubtfulMembers);
+    SortedSet<Integer> impairedMembers() {
+        return new TreeSet<>(impairedMembers);
     }
 
     /// Returns all candidates, and possibly some deleted partitions.
@@ -63,8 +63,8 @@ final class ReconciliationCandidates {
         var topics = context.image().topics();
         var found = context.faults().partitions();
         found.addAll(topics.degraded());
-        if (!doubtfulMembers.isEmpty() || !doubtfulLeaders.isEmpty()) {
-            found.addAll(topics.findPartitions(this::hasDoubtfulBroker));
+        if (!impairedMembers.isEmpty() || !ineligibleLeaders.isEmpty()) {
+            found.addAll(topics.findPartitions(this::hasImpairedBroker));
         }
         return found;
     }
@@ -73,7 +73,7 @@ final class ReconciliationCandidates {
     Optional<MetadataRecord> reconcile(TopicIdPartition id) {
         var state = context.image().topics().partition(id).orElse(null);
         return state != null
-                        && (state.isDegraded() || hasDoubtfulBroker(state) || hasFault(id, state))
+                        && (state.isDegraded() || hasImpairedBroker(state) || hasFault(id, state))
                 ? PartitionLeaderElector.reconcile(id, state, context)
                         .map(next -> PartitionChanged.to(id.topicId(), id.partition(), next))
                 : Optional.empty();
@@ -91,13 +91,13 @@ final class ReconciliationCandidates {
 
     /// Returns whether the partition has no leader, or one whose broker may have failed.
     boolean mayLackLeader(PartitionState state) {
-        return state.leader().isEmpty() || doubtfulMembers.contains(state.leader().getAsInt());
+        return state.leader().isEmpty() || impairedMembers.contains(state.leader().getAsInt());
     }
 
-    private boolean hasDoubtfulBroker(PartitionState state) {
+    private boolean hasImpairedBroker(PartitionState state) {
         for (var node : state.isr()) {
-            if (doubtfulMembers.contains(node)
-                    || (doubtfulLeaders.contains(node) && state.isLedBy(node))) {
+            if (impairedMembers.contains(node)
+                    || (ineligibleLeaders.contains(node) && state.isLedBy(node))) {
                 return true;
             }
         }

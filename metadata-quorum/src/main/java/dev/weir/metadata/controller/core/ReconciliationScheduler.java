@@ -83,11 +83,11 @@ final class ReconciliationScheduler {
     List<MetadataRecord> start(DecisionContext context, int max, long nowMs) {
         var candidates = new ReconciliationCandidates(context);
         boolean isFirst = isComplete();
-        if (!failedBrokers.containsAll(candidates.doubtfulMembers())) {
+        if (!failedBrokers.containsAll(candidates.impairedMembers())) {
             // The partitions of a further failure must not wait for all those of the previous one.
             backlog = Collections.emptyIterator();
         }
-        failedBrokers = candidates.doubtfulMembers();
+        failedBrokers = candidates.impairedMembers();
         if (candidates.maxCount() <= SMALL_BATCH_RECORDS || (isFirst && reports.isEmpty())) {
             discardBacklog();
             var found = candidates.findAll();
