@@ -35,6 +35,15 @@ public record LeaderHintResolver(KafkaClusterView node, PartitionRegistry partit
                 new Leader(broker.id(), state.leaderEpoch(), broker.endpoint(), broker.rack()));
     }
 
+    /// Returns whether the partition may have had another leader epoch, by the latest metadata
+    /// image.
+    public boolean mayHaveFormerLeader(ResolvedTopic topic, int partition) {
+        return node.metadata()
+                .partition(topic, partition)
+                .map(state -> state.leaderEpoch() > 0)
+                .orElse(true);
+    }
+
     /// Returns the log start offset of the local replica, or -1 if this node has none.
     public long logStartOffset(ResolvedTopic topic, int partition) {
 

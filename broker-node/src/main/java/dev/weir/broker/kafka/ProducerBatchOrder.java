@@ -22,6 +22,10 @@ import java.util.Map;
 /// retry of that predecessor could never be stored (KAFKA-15591). A client resends its batches in
 /// order, so a sequence number that does not advance is its first outstanding one.
 ///
+/// After a leader change, the predecessor may be pending at the former leader, on another
+/// connection. Such a partition therefore refuses the batch once, which makes the client resend its
+/// batches in order.
+///
 /// Thread-safe.
 public final class ProducerBatchOrder implements AutoCloseable {
 
@@ -66,7 +70,9 @@ public final class ProducerBatchOrder implements AutoCloseable {
     }
 
     /// A batch that has been submitted, and whose outcome must be reported once.
-    public record Submission(Writer writer, Position position) {}
+    ///
+    /// @param isUnconfirmed whether no retry has confirmed the position, and one can be tracked
+    public record Submission(Writer writer, Position position, boolean isUnconfirmed) {}
 
     private static final class Outstanding {
         int lastSequence;
@@ -124,6 +130,9 @@ public final class ProducerBatchOrder implements AutoCloseable {
     synchronized Submission submit(Writer writer, int baseSequence, int nodeId) {
         var outstanding = inFlight.get(writer);
         outstanding = outstanding == null ? refused.remove(writer) : outstanding;
+        // The retry of a forgotten refusal would count as a new batch, and be refused without end.
+        boolean isUnconfirmed =
+                outstanding == null && inFlight.size() + refused.size() < MAX_REFUSALS;
         Position position;
         if (outstanding == null) {
             outstanding = new Outstanding();
@@ -141,7 +150,7 @@ public final class ProducerBatchOrder implements AutoCloseable {
         outstanding.lastSequence = baseSequence;
         outstanding.inFlight++;
         inFlight.put(writer, outstanding);
-        return new Submission(writer, position);
+        return new Submission(writer, position, isUnconfirmed);
     }
 
     /// Compares two sequence numbers, which wrap from [Integer#MAX_VALUE] to 0. The shift makes the

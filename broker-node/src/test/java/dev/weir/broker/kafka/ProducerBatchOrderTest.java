@@ -41,6 +41,15 @@ class ProducerBatchOrderTest {
     }
 
     @Test
+    void noMoreBatchesNeedARetryThanRefusalsAreRemembered() {
+        for (int partition = 0; partition < ProducerBatchOrder.MAX_REFUSALS; partition++) {
+            assertThat(submit(partition, 5).isUnconfirmed()).isTrue();
+        }
+
+        assertThat(submit(ProducerBatchOrder.MAX_REFUSALS, 5).isUnconfirmed()).isFalse();
+    }
+
+    @Test
     void forgottenRefusalStillHoldsBackTheRequestsInFlight() {
         for (int partition = 0; partition <= ProducerBatchOrder.MAX_REFUSALS; partition++) {
             send(partition, 0, Errors.KAFKA_STORAGE_ERROR);

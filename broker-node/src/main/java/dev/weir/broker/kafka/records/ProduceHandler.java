@@ -144,7 +144,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                         StreamTimer.nowMs() + waitMs,
                         false,
                         batch.isTransactional() ? request.transactionalId() : "",
-                        batch.isFirstOutstanding());
+                        batch.isFirstOutstanding(topic));
         batch.append(topic, session, options);
     }
 
@@ -279,8 +279,11 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                             : NO_BYTES;
         }
 
-        boolean isFirstOutstanding() {
-            return submission != null && submission.position() == ProducerBatchOrder.Position.FIRST;
+        boolean isFirstOutstanding(ResolvedTopic resolved) {
+            return submission != null
+                    && submission.position() == ProducerBatchOrder.Position.FIRST
+                    && !(submission.isUnconfirmed()
+                            && leaders.mayHaveFormerLeader(resolved, result.index()));
         }
 
         boolean isCompressed() {
@@ -369,7 +372,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                                 writer, baseSequence, code, pending.call.version());
             }
             if (submission != null && code == Errors.UNKNOWN_PRODUCER_ID) {
-                result.setErrorMessage("an earlier batch of the producer is not stored yet; retry");
+                result.setErrorMessage("an earlier batch of the producer may be missing; retry");
                 code = ProducerBatchOrder.RETRY_IN_ORDER;
             }
             complete(code);
