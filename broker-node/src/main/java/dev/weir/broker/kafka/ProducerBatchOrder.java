@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import java.util.function.LongSupplier;
+import dev.weir.mailbox.StreamTimer;
+
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
 
@@ -32,8 +35,11 @@ public final class ProducerBatchOrder implements AutoCloseable {
     /// The error for a batch that must wait for an earlier one. All clients retry it.
     public static final Errors RETRY_IN_ORDER = Errors.NOT_ENOUGH_REPLICAS;
 
-    /// Above this number, the oldest refusal is forgotten.
-    static final int MAX_REFUSALS = 256;
+    /// The number of refusals that a connection remembers.
+static final int MAX_REFUSALS = 256;
+
+/// How long a refusal has priority over newer ones. By default, clients retry within a second.
+static final long RETRY_TIMEOUT_MS = 5_000;
 
     /// The most requests that an idempotent producer has in flight on a connection.
     private static final int MAX_IN_FLIGHT_REQUESTS = 5;
@@ -71,7 +77,7 @@ public final class ProducerBatchOrder implements AutoCloseable {
 
     /// A batch that has been submitted, and whose outcome must be reported once.
     ///
-    /// @param isUnconfirmed whether no retry has confirmed the position, and one can be tracked
+    /// @param isUnconfirmed whether no retry has confirmed the position
     public record Submission(Writer writer, Position position, boolean isUnconfirmed) {}
 
     private static final class Outstanding {
@@ -79,7 +85,10 @@ public final class ProducerBatchOrder implements AutoCloseable {
         int nodeId;
         int inFlight;
         boolean isRefused;
-    }
+long refusedMs;
+}
+
+private final LongSupplier clockMs;
 
     private final Map<Writer, Outstanding> inFlight = new HashMap<>();
 
@@ -88,6 +97,10 @@ public final class ProducerBatchOrder implements AutoCloseable {
 
     /// The number of further requests that may follow an unknown refusal, including this one.
     private int uncertainRequests;
+
+public ProducerBatchOrder() { this(StreamTimer::nowMs); }
+
+ProducerBatchOrder(LongSupplier clockMs) { this.clockMs = clockMs; }
 
     /// Notes the start of a request, before its batches are submitted.
     public synchronized void onRequest() {
@@ -130,10 +143,8 @@ public final class ProducerBatchOrder implements AutoCloseable {
     synchronized Submission submit(Writer writer, int baseSequence, int nodeId) {
         var outstanding = inFlight.get(writer);
         outstanding = outstanding == null ? refused.remove(writer) : outstanding;
-        // The retry of a forgotten refusal would count as a new batch, and be refused without end.
-        boolean isUnconfirmed =
-                outstanding == null && inFlight.size() + refused.size() < MAX_REFUSALS;
-        Position position;
+        boolean isUnconfirmed = outstanding == null;
+Position position;
         if (outstanding == null) {
             outstanding = new Outstanding();
             position = uncertainRequests > 0 ? Position.LATER : Position.FIRST;
@@ -175,15 +186,21 @@ public final class ProducerBatchOrder implements AutoCloseable {
         }
         inFlight.remove(submission.writer());
         if (outstanding.isRefused) {
-            refused.put(submission.writer(), outstanding);
-            if (refused.size() > MAX_REFUSALS) {
-                refused.pollFirstEntry();
-                onUnknownRefusal();
-            }
-        }
-    }
+            rememberRefusal(submission.writer(), outstanding);
+}}
 
-    private synchronized void onUnknownRefusal() {
+/// The retry of a forgotten refusal looks like a new batch, and may be refused again. If the oldest refusal always made space, a client that retries many partitions in turn would never make progress. The newest one is therefore evicted, unless the oldest has timed out.
+private void rememberRefusal(Writer writer, Outstanding outstanding) {
+outstanding.refusedMs = clockMs.getAsLong();
+if (refused.size() == MAX_REFUSALS) {
+long oldestAgeMs = outstanding.refusedMs - refused.firstEntry().getValue().refusedMs;
+if (oldestAgeMs >= RETRY_TIMEOUT_MS) { refused.pollFirstEntry(); } else { refused.pollLastEntry(); }
+onUnknownRefusal();
+}
+refused.put(writer, outstanding);
+}
+
+private synchronized void onUnknownRefusal() {
         uncertainRequests = MAX_IN_FLIGHT_REQUESTS;
     }
 

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import java.util.List;
+import java.util.ArrayList;
+import java.util.stream.IntStream;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.kafka.ProducerBatchOrder.Position;
@@ -13,7 +17,8 @@ import org.junit.jupiter.api.Test;
 /// Tests which batches [ProducerBatchOrder] lets start a producer's sequence in a partition.
 class ProducerBatchOrderTest {
 
-    private final ProducerBatchOrder order = new ProducerBatchOrder();
+    private long nowMs;
+private final ProducerBatchOrder order = new ProducerBatchOrder(() -> nowMs);
 
     @Test
     void batchesAfterARefusedOneWaitForItsRetry() {
@@ -41,18 +46,31 @@ class ProducerBatchOrderTest {
     }
 
     @Test
-    void noMoreBatchesNeedARetryThanRefusalsAreRemembered() {
-        for (int partition = 0; partition < ProducerBatchOrder.MAX_REFUSALS; partition++) {
-            assertThat(submit(partition, 5).isUnconfirmed()).isTrue();
-        }
+    void retriesConfirmMorePartitionsThanRefusalsAreRemembered() {
+var waiting = new ArrayList<>(IntStream.range(0, 1_000).boxed().toList());
 
-        assertThat(submit(ProducerBatchOrder.MAX_REFUSALS, 5).isUnconfirmed()).isFalse();
-    }
+waiting.removeIf(this::isAcceptedByNewLeader);
+assertThat(waiting).hasSize(1_000);
 
-    @Test
+for (int retry = 0; retry < 4; retry++) { waiting.removeIf(this::isAcceptedByNewLeader); }
+assertThat(waiting).isEmpty();
+}
+
+@Test
+void refusalsThatAreNeverRetriedTimeOut() {
+for (int partition = 0; partition < ProducerBatchOrder.MAX_REFUSALS; partition++) { send(partition, 0, Errors.NOT_LEADER_OR_FOLLOWER); }
+nowMs += ProducerBatchOrder.RETRY_TIMEOUT_MS;
+var partitions = List.of(1_000, 1_001, 1_002);
+
+assertThat(partitions).noneMatch(this::isAcceptedByNewLeader);
+assertThat(partitions).allMatch(this::isAcceptedByNewLeader);
+}
+
+@Test
     void forgottenRefusalStillHoldsBackTheRequestsInFlight() {
         for (int partition = 0; partition <= ProducerBatchOrder.MAX_REFUSALS; partition++) {
             send(partition, 0, Errors.KAFKA_STORAGE_ERROR);
+nowMs += ProducerBatchOrder.RETRY_TIMEOUT_MS;
         }
 
         for (int sequence = 1; sequence < 5; sequence++) {
@@ -82,7 +100,14 @@ class ProducerBatchOrderTest {
         assertThat(order.submit(first.writer(), 1, 2).position()).isEqualTo(Position.LATER);
     }
 
-    private Position send(int partition, int sequence, Errors outcome) {
+    private boolean isAcceptedByNewLeader(int partition) {
+var submission = submit(partition, 5);
+boolean isAccepted = submission.position() == Position.FIRST && !submission.isUnconfirmed();
+order.complete(submission, isAccepted ? Errors.NONE : ProducerBatchOrder.RETRY_IN_ORDER);
+return isAccepted;
+}
+
+private Position send(int partition, int sequence, Errors outcome) {
         var submission = submit(partition, sequence);
         order.complete(submission, outcome);
         return submission.position();
