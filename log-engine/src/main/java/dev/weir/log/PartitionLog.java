@@ -228,6 +228,13 @@ public final class PartitionLog implements AutoCloseable {
         return writes.bytesPerSecond(nowMs);
     }
 
+    /// Returns whether the log has a segment that accepts appends. If not, the next append creates
+    /// files. Thread-safe.
+    public boolean hasActiveSegment() {
+        var segments = log.segments().all();
+        return !segments.isEmpty() && !segments.getLast().isSealed();
+    }
+
     /// Returns whether this process has appended at or after a wall-clock time. Thread-safe.
     public boolean hasAppendedSince(long timeMs) {
         return writes.lastWriteMs().orElse(Long.MIN_VALUE) >= timeMs;

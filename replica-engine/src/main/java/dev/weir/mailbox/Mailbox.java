@@ -100,7 +100,22 @@ public final class Mailbox<E> {
         return true;
     }
 
-    /// Like [#offer], but ignores the capacity.
+    /// Enqueues an event that is slow to process. If the mailbox is idle, its next turn runs on
+    /// `executor`, where it delays neither the caller nor the mailboxes that wait for a worker.
+    ///
+    /// @param executor must not reject the turn
+    /// @return `false` if the event was rejected because the mailbox is full
+    public boolean offer(E event, Executor executor) {
+        if (!reserve()) {
+            return false;
+        }
+        if (enqueue(event)) {
+            executor.execute(() -> Trampoline.runNow(this));
+        }
+        return true;
+    }
+
+    /// Like [#offer(Object)], but ignores the capacity.
     public void post(E event) {
         accepted.incrementAndGet();
         if (enqueue(event)) {

@@ -137,6 +137,7 @@ final class SimNodeStorage implements PartitionRegistry {
                         new ReplicaIdentity(node.id(), node.incarnation(), directory.directoryId()),
                         new PartitionExecutors(
                                 delayedExecutor("turn", 1),
+                                Runnable::run,
                                 delayedExecutor("read", 4),
                                 delayedExecutor("truncate", 10),
                                 new CompactionScheduler(delayedExecutor("compaction", 50)),

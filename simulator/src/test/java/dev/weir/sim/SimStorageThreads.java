@@ -34,6 +34,7 @@ final class SimStorageThreads {
                         instant,
                         instant,
                         instant,
+                        instant,
                         events,
                         events,
                         events,

@@ -80,6 +80,7 @@ final class SimTransactionStorage {
                         new ReplicaIdentity(node.id(), node.incarnation(), directory.directoryId()),
                         new PartitionExecutors(
                                 delayed("turn", 1),
+                                Runnable::run,
                                 delayed("read", 4),
                                 delayed("truncate", 30),
                                 new CompactionScheduler(delayed("compaction", 50)),

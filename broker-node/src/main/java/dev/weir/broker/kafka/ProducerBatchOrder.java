@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import java.util.function.LongSupplier;
 import dev.weir.mailbox.StreamTimer;
-
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
 
@@ -17,6 +15,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
 /// Tracks which idempotent batches of one connection follow a batch that is not stored yet.
 ///
@@ -36,10 +35,10 @@ public final class ProducerBatchOrder implements AutoCloseable {
     public static final Errors RETRY_IN_ORDER = Errors.NOT_ENOUGH_REPLICAS;
 
     /// The number of refusals that a connection remembers.
-static final int MAX_REFUSALS = 256;
+    static final int MAX_REFUSALS = 256;
 
-/// How long a refusal has priority over newer ones. By default, clients retry within a second.
-static final long RETRY_TIMEOUT_MS = 5_000;
+    /// How long a refusal has priority over newer ones. By default, clients retry within a second.
+    static final long RETRY_TIMEOUT_MS = 5_000;
 
     /// The most requests that an idempotent producer has in flight on a connection.
     private static final int MAX_IN_FLIGHT_REQUESTS = 5;
@@ -85,10 +84,10 @@ static final long RETRY_TIMEOUT_MS = 5_000;
         int nodeId;
         int inFlight;
         boolean isRefused;
-long refusedMs;
-}
+        long refusedMs;
+    }
 
-private final LongSupplier clockMs;
+    private final LongSupplier clockMs;
 
     private final Map<Writer, Outstanding> inFlight = new HashMap<>();
 
@@ -98,9 +97,13 @@ private final LongSupplier clockMs;
     /// The number of further requests that may follow an unknown refusal, including this one.
     private int uncertainRequests;
 
-public ProducerBatchOrder() { this(StreamTimer::nowMs); }
+    public ProducerBatchOrder() {
+        this(StreamTimer::nowMs);
+    }
 
-ProducerBatchOrder(LongSupplier clockMs) { this.clockMs = clockMs; }
+    ProducerBatchOrder(LongSupplier clockMs) {
+        this.clockMs = clockMs;
+    }
 
     /// Notes the start of a request, before its batches are submitted.
     public synchronized void onRequest() {
@@ -144,7 +147,7 @@ ProducerBatchOrder(LongSupplier clockMs) { this.clockMs = clockMs; }
         var outstanding = inFlight.get(writer);
         outstanding = outstanding == null ? refused.remove(writer) : outstanding;
         boolean isUnconfirmed = outstanding == null;
-Position position;
+        Position position;
         if (outstanding == null) {
             outstanding = new Outstanding();
             position = uncertainRequests > 0 ? Position.LATER : Position.FIRST;
@@ -187,20 +190,27 @@ Position position;
         inFlight.remove(submission.writer());
         if (outstanding.isRefused) {
             rememberRefusal(submission.writer(), outstanding);
-}}
+        }
+    }
 
-/// The retry of a forgotten refusal looks like a new batch, and may be refused again. If the oldest refusal always made space, a client that retries many partitions in turn would never make progress. The newest one is therefore evicted, unless the oldest has timed out.
-private void rememberRefusal(Writer writer, Outstanding outstanding) {
-outstanding.refusedMs = clockMs.getAsLong();
-if (refused.size() == MAX_REFUSALS) {
-long oldestAgeMs = outstanding.refusedMs - refused.firstEntry().getValue().refusedMs;
-if (oldestAgeMs >= RETRY_TIMEOUT_MS) { refused.pollFirstEntry(); } else { refused.pollLastEntry(); }
-onUnknownRefusal();
-}
-refused.put(writer, outstanding);
-}
+    /// The retry of a forgotten refusal looks like a new batch, and may be refused again. If the
+    /// oldest refusal always made space, a client that retries many partitions in turn would never
+    /// make progress. The newest one is therefore evicted, unless the oldest has timed out.
+    private void rememberRefusal(Writer writer, Outstanding outstanding) {
+        outstanding.refusedMs = clockMs.getAsLong();
+        if (refused.size() == MAX_REFUSALS) {
+            long oldestAgeMs = outstanding.refusedMs - refused.firstEntry().getValue().refusedMs;
+            if (oldestAgeMs >= RETRY_TIMEOUT_MS) {
+                refused.pollFirstEntry();
+            } else {
+                refused.pollLastEntry();
+            }
+            onUnknownRefusal();
+        }
+        refused.put(writer, outstanding);
+    }
 
-private synchronized void onUnknownRefusal() {
+    private synchronized void onUnknownRefusal() {
         uncertainRequests = MAX_IN_FLIGHT_REQUESTS;
     }
 

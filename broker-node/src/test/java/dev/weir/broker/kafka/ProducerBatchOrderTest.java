@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
-import java.util.List;
-import java.util.ArrayList;
-import java.util.stream.IntStream;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.kafka.ProducerBatchOrder.Position;
@@ -14,11 +10,15 @@ import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
 /// Tests which batches [ProducerBatchOrder] lets start a producer's sequence in a partition.
 class ProducerBatchOrderTest {
 
     private long nowMs;
-private final ProducerBatchOrder order = new ProducerBatchOrder(() -> nowMs);
+    private final ProducerBatchOrder order = new ProducerBatchOrder(() -> nowMs);
 
     @Test
     void batchesAfterARefusedOneWaitForItsRetry() {
@@ -47,30 +47,34 @@ private final ProducerBatchOrder order = new ProducerBatchOrder(() -> nowMs);
 
     @Test
     void retriesConfirmMorePartitionsThanRefusalsAreRemembered() {
-var waiting = new ArrayList<>(IntStream.range(0, 1_000).boxed().toList());
+        var waiting = new ArrayList<>(IntStream.range(0, 1_000).boxed().toList());
 
-waiting.removeIf(this::isAcceptedByNewLeader);
-assertThat(waiting).hasSize(1_000);
+        waiting.removeIf(this::isAcceptedByNewLeader);
+        assertThat(waiting).hasSize(1_000);
 
-for (int retry = 0; retry < 4; retry++) { waiting.removeIf(this::isAcceptedByNewLeader); }
-assertThat(waiting).isEmpty();
-}
+        for (int retry = 0; retry < 4; retry++) {
+            waiting.removeIf(this::isAcceptedByNewLeader);
+        }
+        assertThat(waiting).isEmpty();
+    }
 
-@Test
-void refusalsThatAreNeverRetriedTimeOut() {
-for (int partition = 0; partition < ProducerBatchOrder.MAX_REFUSALS; partition++) { send(partition, 0, Errors.NOT_LEADER_OR_FOLLOWER); }
-nowMs += ProducerBatchOrder.RETRY_TIMEOUT_MS;
-var partitions = List.of(1_000, 1_001, 1_002);
+    @Test
+    void refusalsThatAreNeverRetriedTimeOut() {
+        for (int partition = 0; partition < ProducerBatchOrder.MAX_REFUSALS; partition++) {
+            send(partition, 0, Errors.NOT_LEADER_OR_FOLLOWER);
+        }
+        nowMs += ProducerBatchOrder.RETRY_TIMEOUT_MS;
+        var partitions = List.of(1_000, 1_001, 1_002);
 
-assertThat(partitions).noneMatch(this::isAcceptedByNewLeader);
-assertThat(partitions).allMatch(this::isAcceptedByNewLeader);
-}
+        assertThat(partitions).noneMatch(this::isAcceptedByNewLeader);
+        assertThat(partitions).allMatch(this::isAcceptedByNewLeader);
+    }
 
-@Test
+    @Test
     void forgottenRefusalStillHoldsBackTheRequestsInFlight() {
         for (int partition = 0; partition <= ProducerBatchOrder.MAX_REFUSALS; partition++) {
             send(partition, 0, Errors.KAFKA_STORAGE_ERROR);
-nowMs += ProducerBatchOrder.RETRY_TIMEOUT_MS;
+            nowMs += ProducerBatchOrder.RETRY_TIMEOUT_MS;
         }
 
         for (int sequence = 1; sequence < 5; sequence++) {
@@ -101,13 +105,13 @@ nowMs += ProducerBatchOrder.RETRY_TIMEOUT_MS;
     }
 
     private boolean isAcceptedByNewLeader(int partition) {
-var submission = submit(partition, 5);
-boolean isAccepted = submission.position() == Position.FIRST && !submission.isUnconfirmed();
-order.complete(submission, isAccepted ? Errors.NONE : ProducerBatchOrder.RETRY_IN_ORDER);
-return isAccepted;
-}
+        var submission = submit(partition, 5);
+        boolean isAccepted = submission.position() == Position.FIRST && !submission.isUnconfirmed();
+        order.complete(submission, isAccepted ? Errors.NONE : ProducerBatchOrder.RETRY_IN_ORDER);
+        return isAccepted;
+    }
 
-private Position send(int partition, int sequence, Errors outcome) {
+    private Position send(int partition, int sequence, Errors outcome) {
         var submission = submit(partition, sequence);
         order.complete(submission, outcome);
         return submission.position();

@@ -247,9 +247,18 @@ public final class LocalPartition implements Partition {
                                 : OptionalLong.empty(),
                         batch.isTransactional() ? command.transactionalId() : "",
                         command.allowsAnyFirstSequence());
-        if (!mailbox.offerInline(new PartitionMailboxMessage.Step(event))) {
+        if (!offerAppend(new PartitionMailboxMessage.Step(event))) {
             queued.complete(new ProduceOutcome.Overloaded("partition queue"));
         }
+    }
+
+    /// The first append to a new or reopened log creates files, and one request can cause thousands
+    /// of such appends. They have threads of their own, so that the event loop keeps serving other
+    /// partitions.
+    private boolean offerAppend(PartitionMailboxMessage append) {
+        return log.hasActiveSegment()
+                ? mailbox.offerInline(append)
+                : mailbox.offer(append, services.threads().firstAppends());
     }
 
     @Override
@@ -598,7 +607,9 @@ public final class LocalPartition implements Partition {
                             lane);
         }
         var event = new PartitionMailboxMessage.Step(new ReplicaEvent.Received(fromNode, message));
-        if (isValid && mailbox.offerInline(event)) {
+        boolean isAppend =
+                message instanceof ReplicaMessage.Push push && push.batches().sizeBytes() > 0;
+        if (isValid && (isAppend ? offerAppend(event) : mailbox.offerInline(event))) {
             return;
         }
         if (message instanceof ReplicaMessage.Push push) {

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 /// must never be interrupted while they may access a file.
 ///
 /// @param workers drains the mailboxes that no event loop drains inline
+/// @param firstAppends runs the turns that append to a log without an active segment
 /// @param readers runs reads that may block on the disk, for consumers and followers; bounded, and
 ///   throws `RejectedExecutionException` when full
 /// @param blockingIo runs truncations and resets, which block until they are durable; gets at most
@@ -19,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 /// @param delayed runs retries after a short delay; the tasks must be brief
 public record PartitionExecutors(
         Executor workers,
+        Executor firstAppends,
         Executor readers,
         Executor blockingIo,
         CompactionScheduler compactionScheduler,
@@ -29,13 +31,4 @@ public record PartitionExecutors(
     /// Delays retries with the JVM's shared timer.
     public static final Executor SHARED_TIMER =
             CompletableFuture.delayedExecutor(RETRY_DELAY_MS, TimeUnit.MILLISECONDS, Runnable::run);
-
-    /// Creates executors that delay retries with the JVM's shared timer.
-    public PartitionExecutors(
-            Executor workers,
-            Executor readers,
-            Executor blockingIo,
-            CompactionScheduler compactionScheduler) {
-        this(workers, readers, blockingIo, compactionScheduler, SHARED_TIMER);
-    }
 }

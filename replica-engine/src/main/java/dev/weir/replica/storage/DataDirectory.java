@@ -200,6 +200,7 @@ public final class DataDirectory implements AutoCloseable {
                                 startupState.directoryId()),
                         new PartitionExecutors(
                                 threads.workers(),
+                                threads.firstAppends(),
                                 threads.readers(),
                                 threads.recovery(),
                                 new CompactionScheduler(threads.cleaner()),

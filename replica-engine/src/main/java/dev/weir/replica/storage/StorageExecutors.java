@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 ///
 /// @param workers drains partition mailboxes; the queue is bounded because each partition is in it
 ///   at most once
+/// @param firstAppends like `workers`, for the turns that append to a log without an active segment
 /// @param readers runs reads that may block on the disk; rejects tasks when [#MAX_COLD_READS] are
 ///   queued
 /// @param flushes has one thread per concurrent flush and one for the journal, plus one for each
@@ -41,6 +42,7 @@ import java.util.concurrent.TimeUnit;
 /// @param journalTimer spaces the writes to the journal
 public record StorageExecutors(
         ExecutorService workers,
+        ExecutorService firstAppends,
         ExecutorService readers,
         ExecutorService flushes,
         ExecutorService recovery,
@@ -78,6 +80,7 @@ public record StorageExecutors(
     static StorageExecutors start(DataDirectoryConfig config) {
         return new StorageExecutors(
                 fixed("worker", config.workerThreads(), RUN_LATE_TURN),
+                fixed("first-append", Math.ceilDiv(config.workerThreads(), 2), RUN_LATE_TURN),
                 new ThreadPoolExecutor(
                         config.readerThreads(),
                         config.readerThreads(),
@@ -130,10 +133,12 @@ public record StorageExecutors(
 
     /// Shuts down the remaining pools and waits for their submitted tasks.
     void stop() {
-        for (var pool : List.of(workers, readers, flushes, recovery, cleaner, background)) {
+        for (var pool :
+                List.of(workers, firstAppends, readers, flushes, recovery, cleaner, background)) {
             pool.shutdown();
         }
         awaitTermination("workers", workers);
+        awaitTermination("first appends", firstAppends);
         awaitTermination("readers", readers);
         awaitTermination("flushes", flushes);
         awaitTermination("recovery", recovery);
@@ -147,6 +152,7 @@ public record StorageExecutors(
         var pools =
                 List.of(
                         workers,
+                        firstAppends,
                         readers,
                         flushes,
                         recovery,

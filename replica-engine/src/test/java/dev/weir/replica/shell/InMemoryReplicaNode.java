@@ -90,9 +90,11 @@ public final class InMemoryReplicaNode {
                         new ReplicaIdentity(id, incarnation, directoryId),
                         new PartitionExecutors(
                                 workers::add,
+                                Runnable::run,
                                 readers::add,
                                 syncs::add,
-                                new CompactionScheduler(syncs::add)),
+                                new CompactionScheduler(syncs::add),
+                                PartitionExecutors.SHARED_TIMER),
                         flushScheduler,
                         ports,
                         failures::add,

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -53,6 +54,23 @@ class LocalPartitionTest {
         assertThat(fixture.read(0)).containsExactly("one", "two");
         assertThat(fixture.read(1)).containsExactly("one", "two");
         assertThat(fixture.partition.status().highWatermark()).isEqualTo(2);
+    }
+
+    @Test
+    void onlyTheAppendThatCreatesFilesLeavesTheCallingThread() {
+        var turns = new ArrayDeque<Runnable>();
+        fixture.firstAppends = turns::add;
+
+        fixture.produce("a", TestBatches.of("one"), Acks.LEADER);
+        fixture.produce("b", TestBatches.of("two"), Acks.LEADER);
+        assertThat(fixture.partition.log().segments()).isEmpty();
+        turns.remove().run();
+        fixture.produce("c", TestBatches.of("three"), Acks.LEADER);
+
+        assertThat(turns).isEmpty();
+        assertThat(fixture.receipt("c").baseOffset()).isEqualTo(2);
+        fixture.settle();
+        assertThat(fixture.read(0)).containsExactly("one", "two", "three");
     }
 
     @Test

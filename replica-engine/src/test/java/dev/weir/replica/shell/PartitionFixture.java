@@ -57,6 +57,7 @@ public final class PartitionFixture {
     final List<LogException> failures = new ArrayList<>();
     final Map<String, ProduceOutcome> outcomes = new LinkedHashMap<>();
     final List<String> released = new ArrayList<>();
+    Executor firstAppends = Runnable::run;
     Executor readers = Runnable::run;
     long nowNs;
     long wallMs = TestBatches.WALL_MS;
@@ -76,6 +77,7 @@ public final class PartitionFixture {
                         new ReplicaIdentity(1, INCARNATION, new UUID(5, 6)),
                         new PartitionExecutors(
                                 workers::add,
+                                task -> firstAppends.execute(task),
                                 task -> readers.execute(task),
                                 Runnable::run,
                                 new CompactionScheduler(Runnable::run),

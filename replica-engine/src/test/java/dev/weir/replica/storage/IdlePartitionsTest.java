@@ -86,7 +86,7 @@ class IdlePartitionsTest {
                                 UUID.randomUUID(),
                                 DirectoryDependencies.NONE),
                         new StorageExecutors(
-                                t, t, t, t, t, t, t, t, t, t, t, t, t, JournalQueue.Timer.NONE),
+                                t, t, t, t, t, t, t, t, t, t, t, t, t, t, JournalQueue.Timer.NONE),
                         new AtomicLong()::incrementAndGet);
         directory.onRegistered(0);
     }
