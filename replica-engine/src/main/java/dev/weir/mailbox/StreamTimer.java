@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.mailbox;
 
+import dev.weir.time.Scheduler;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 /// Tasks must be short: they only enqueue an event or close a stream.
 ///
 /// Thread-safe.
-public final class StreamTimer implements AutoCloseable {
+public final class StreamTimer implements Scheduler, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(StreamTimer.class);
 
@@ -25,10 +27,11 @@ public final class StreamTimer implements AutoCloseable {
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
-    /// Runs a task once after `delayMs`, unless it is cancelled. Pending tasks do not run after
+    /// Runs a task once after `delay`, unless it is cancelled. Pending tasks do not run after
     /// [#close].
-    public Future<?> schedule(long delayMs, Runnable task) {
-        return executor.schedule(() -> runLogged(task), delayMs, TimeUnit.MILLISECONDS);
+    @Override
+    public Future<?> schedule(long delay, TimeUnit unit, Runnable task) {
+        return executor.schedule(() -> runLogged(task), delay, unit);
     }
 
     /// Runs a task and logs its failure, which the executor would only store in a future that is
