@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.time.Clock;
 import dev.weir.broker.ShutdownSequence.Component;
 import dev.weir.broker.admin.CompactionProblem;
 import dev.weir.broker.admin.RetentionWarningMonitor;
@@ -346,7 +347,7 @@ public final class BrokerNode implements AutoCloseable {
                         loops.workerLoops(),
                         data.workers(),
                         () -> pauses.withoutPauses(data.oldestFlushMs()),
-                        pauses::runningMs);
+                        Clock.of(() -> TimeUnit.MILLISECONDS.toNanos(pauses.runningMs()), Clock.SYSTEM::wallMs));
         metadata.monitorStalls(stallMonitor::stallMs, stallMonitor::eventLoopAgeMs);
         for (var worker : loops.workerLoops()) {
             RequestScheduler.install(worker, stallMonitor::workerQueueAgeMs);

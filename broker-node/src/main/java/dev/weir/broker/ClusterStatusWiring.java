@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.time.Scheduler;
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
@@ -40,7 +41,7 @@ record ClusterStatusWiring(
             AccessControl access,
             PeerClient peers,
             OffsetLookupService offsets,
-            StreamTimer timers) {
+            Scheduler timers) {
         var metadata = dependencies.metadata();
         var disks = new DiskSpaceReader(directories(dependencies.config()));
         var reporter = localReporter(dependencies, disks, peers, timers);
@@ -81,7 +82,7 @@ record ClusterStatusWiring(
     }
 
     private static void limitDiskShares(
-            ServiceWiring.Dependencies dependencies, StreamTimer timers) {
+            ServiceWiring.Dependencies dependencies, Scheduler timers) {
         var directories = dependencies.directories();
         var monitor =
                 new DiskShareMonitor(
@@ -97,7 +98,7 @@ record ClusterStatusWiring(
             ServiceWiring.Dependencies dependencies,
             DiskSpaceReader disks,
             PeerClient client,
-            StreamTimer timers) {
+            Scheduler timers) {
         var metrics = dependencies.metrics();
         int nodeId = dependencies.identity().nodeId();
         var traffic = new TrafficSampler(metrics::producedBytes, metrics::fetchedBytes, timers);

@@ -34,8 +34,8 @@ import dev.weir.broker.produce.ProducerIdService;
 import dev.weir.broker.reassignment.ReassignmentService;
 import dev.weir.broker.transaction.TransactionService;
 import dev.weir.kafka.KafkaApi;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.Endpoint;
+import dev.weir.time.Scheduler;
 
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -62,7 +62,7 @@ record KafkaAdapterFactory(
         GroupService groups,
         TransactionService transactions,
         MemoryBudget fetchSessionMemory,
-        StreamTimer timers) {
+        Scheduler timers) {
 
     /// Creates an adapter for the client listener, or for the internal listener, which serves nodes
     /// that act as Kafka gateways.

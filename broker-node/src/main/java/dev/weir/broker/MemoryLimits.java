@@ -19,9 +19,9 @@ import dev.weir.broker.limits.ResponseMemoryLimiter;
 import dev.weir.broker.limits.TopicMemory;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.log.producer.ProducerStateBudget;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.time.Clock;
 
 import java.lang.management.ManagementFactory;
 import java.util.EnumMap;
@@ -260,8 +260,7 @@ record MemoryLimits(long heapBytes, long unitBytes) {
         var direct = new BudgetTree("in-flight-buffers", parentBytes(directShares()), registry);
         // A response never waits for memory, so the listeners cannot deadlock by sharing it.
         var responses =
-                new ResponseMemoryLimiter(
-                        heap.add("responses", responseBytes()), StreamTimer::nowMs);
+                new ResponseMemoryLimiter(heap.add("responses", responseBytes()), Clock.SYSTEM);
         return new ServiceWiring.Budgets(
                 new ListenerMemoryBudgets(
                         heap.add("produce-requests", unitBytes),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.time.Clock;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.admin.AdminServices;
 import dev.weir.broker.admin.CommandSubmitter;
@@ -253,7 +254,7 @@ public final class ServiceWiring implements AutoCloseable {
         nodeId = dependencies.identity().nodeId();
         access = dependencies.access();
         configs = new EffectiveConfigs(dependencies.config());
-        var quotas = new QuotaEnforcer(timers::schedule, StreamTimer::nowMs, streams, metrics);
+        var quotas = new QuotaEnforcer(timers, Clock.SYSTEM, streams, metrics);
         subscribe(quotas);
         connections = new ClientConnectionRegistry(nodeId);
         subscribe(connections);
@@ -269,7 +270,7 @@ public final class ServiceWiring implements AutoCloseable {
                 new RequestPartitionResolver(
                         nodeId, dependencies.metadata()::image, dependencies.partitions(), access);
         peers = new PeerClient(dependencies.peers());
-        router = new LeaderRouter(nodeId, resolver::leader, LeaderRouter.Scheduler.of(timers));
+        router = new LeaderRouter(nodeId, resolver::leader, Clock.SYSTEM, timers);
         offsets = new OffsetLookupService(resolver, router, peers);
         transactions = new TransactionWiring(dependencies, router, peers);
         internalServices.add(transactions.internalService(resources));
@@ -325,7 +326,7 @@ public final class ServiceWiring implements AutoCloseable {
         var reassignments = wireReassignments(submitter, clusterStatus.incidents());
         wireAdmin(submitter, clusterStatus.statusService(), reassignments);
 
-        var recentlyFenced = new RecentlyFencedNodes(StreamTimer::nowMs);
+        var recentlyFenced = new RecentlyFencedNodes(Clock.SYSTEM);
         subscribe(recentlyFenced);
         kafkaFactory =
                 new KafkaAdapterFactory(
@@ -357,7 +358,7 @@ public final class ServiceWiring implements AutoCloseable {
                                         limits.maxBatchBytes(),
                                         configs.maxMessageBytes(
                                                 dependencies.metadata().image(), topic.topicId())),
-                        System::currentTimeMillis);
+                        Clock.SYSTEM);
         var produce =
                 new GrpcProduceDependencies(
                         new ProduceRequestDispatcher(service, encoder),
@@ -457,7 +458,7 @@ public final class ServiceWiring implements AutoCloseable {
                                         dependencies.metadata().image(), topic.topicId()),
                         dependencies.config().get(BrokerConfigKey.TRANSACTION_MAX_TIMEOUT_MS),
                         workers,
-                        LeaderRouter.Scheduler.of(timers));
+                        Clock.SYSTEM, timers);
         var unary = new TransactionAdminGrpcHandler(transactions.service(), calls("transaction"));
         services.add(
                 TransactionServiceGrpc.bindService(
@@ -630,7 +631,7 @@ public final class ServiceWiring implements AutoCloseable {
     }
 
     AuditRecorder.Writer auditWriter() {
-        return new AuditRecorder.Writer(auditTopic::append, LeaderRouter.Scheduler.of(timers));
+        return new AuditRecorder.Writer(auditTopic::append, timers);
     }
 
     TransactionService transactions() {

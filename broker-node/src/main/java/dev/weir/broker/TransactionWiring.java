@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.time.Clock;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.coordinator.CoordinatorRouter;
 import dev.weir.broker.group.GroupCoordinator;
@@ -46,7 +47,7 @@ final class TransactionWiring implements AutoCloseable {
                 new TransactionLinks(
                         nodeId,
                         new PeerClient(dependencies.peers().forTransactions()),
-                        StreamTimer::nowMs);
+                        Clock.SYSTEM);
         coordinator =
                 new TransactionCoordinator(
                         nodeId,

@@ -119,6 +119,7 @@ class MetadataArchitectureTest {
                 RECORDS,
                 IMAGE,
                 "dev.weir.diskspace",
+                "dev.weir.time",
                 "java.io",
                 "java.nio..");
     }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.mailbox;
 
+import dev.weir.time.Clock;
+
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
 
 /// A bounded, actor-style event queue that delivers events to its handler on one thread at a time,
 /// so that the handler's state needs no locks. It has no thread of its own.
@@ -46,7 +47,7 @@ public final class Mailbox<E> {
     private final int capacity;
     private final MailboxHandler<E> handler;
     private final Executor workers;
-    private final LongSupplier clockNs;
+    private final Clock clock;
 
     private final Queue<E> queue = new ConcurrentLinkedQueue<>();
 
@@ -61,16 +62,14 @@ public final class Mailbox<E> {
     /// @param capacity the number of pending events at which offers are rejected
     /// @param workers runs the turns that do not run inline; its queue holds each mailbox at most
     ///   once
-    /// @param clockNs a monotonic clock, in nanoseconds
-    public Mailbox(
-            int capacity, MailboxHandler<E> handler, Executor workers, LongSupplier clockNs) {
+    public Mailbox(int capacity, MailboxHandler<E> handler, Executor workers, Clock clock) {
         if (capacity < 1) {
             throw new IllegalArgumentException("capacity " + capacity + " < 1");
         }
         this.capacity = capacity;
         this.handler = handler;
         this.workers = workers;
-        this.clockNs = clockNs;
+        this.clock = clock;
     }
 
     /// Enqueues an event without processing it during this call.
@@ -174,7 +173,7 @@ public final class Mailbox<E> {
     /// Runs one turn. Only the owner may call this.
     void runTurn() {
         var maxEvents = Math.min(ready.get(), MAX_EVENTS_PER_TURN);
-        var startNs = clockNs.getAsLong();
+        var startNs = clock.monotonicNs();
         var processed = 0;
         do {
             deliver();
@@ -196,7 +195,7 @@ public final class Mailbox<E> {
     }
 
     private boolean hasTime(long startNs) {
-        return clockNs.getAsLong() - startNs < MAX_TURN_NS;
+        return clock.monotonicNs() - startNs < MAX_TURN_NS;
     }
 
     private void deliver() {

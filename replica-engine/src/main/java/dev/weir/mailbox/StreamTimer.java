@@ -50,9 +50,4 @@ public final class StreamTimer implements Scheduler, AutoCloseable {
     public void close() {
         executor.shutdown();
     }
-
-    /// Returns the monotonic time in milliseconds.
-    public static long nowMs() {
-        return Math.floorDiv(System.nanoTime(), 1_000_000L);
-    }
 }

@@ -5,6 +5,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.replica.core.CatchUpPriority;
 import dev.weir.replica.core.CatchUpRateLimiter;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import java.util.HashMap;
 import java.util.List;
@@ -13,7 +15,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 
 /// Limits one direction of a node's catch-up traffic, across all partitions and data directories.
 /// Adds locking and a timer to [CatchUpRateLimiter]. The timer runs only while a session is
@@ -21,8 +22,8 @@ import java.util.function.LongSupplier;
 ///
 /// Thread-safe; never blocks.
 public final class CatchUpThrottle {
-    private final LongSupplier clockNs;
-    private final Timer timer;
+    private final Clock clock;
+    private final Scheduler timer;
 
     @GuardedBy("this")
     private final State state = new State();
@@ -43,25 +44,18 @@ public final class CatchUpThrottle {
         }
     }
 
-    /// Runs a brief task once after a delay, never on the calling thread.
-    @FunctionalInterface
-    public interface Timer {
-        void schedule(long delayNs, Runnable task);
-    }
-
     /// Creates a throttle with the system clock and the JVM's shared timer.
     public CatchUpThrottle() {
         this(
-                System::nanoTime,
-                (delayNs, task) ->
-                        CompletableFuture.delayedExecutor(
-                                        delayNs, TimeUnit.NANOSECONDS, Runnable::run)
-                                .execute(task));
+                Clock.SYSTEM,
+                (delay, unit, task) ->
+                        CompletableFuture.runAsync(
+                                task,
+                                CompletableFuture.delayedExecutor(delay, unit, Runnable::run)));
     }
 
-    /// @param clockNs a monotonic clock, in nanoseconds
-    public CatchUpThrottle(LongSupplier clockNs, Timer timer) {
-        this.clockNs = clockNs;
+    public CatchUpThrottle(Clock clock, Scheduler timer) {
+        this.clock = clock;
         this.timer = timer;
     }
 
@@ -69,7 +63,7 @@ public final class CatchUpThrottle {
     ///
     /// @param bytesPerSecond at least 1, or [CatchUpRateLimiter#UNLIMITED]
     public void setRate(long bytesPerSecond) {
-        update(locked -> locked.limiter.setRate(bytesPerSecond, clockNs.getAsLong()));
+        update(locked -> locked.limiter.setRate(bytesPerSecond, clock.monotonicNs()));
     }
 
     public synchronized long bytesPerSecond() {
@@ -95,7 +89,7 @@ public final class CatchUpThrottle {
         List<Runnable> granted;
         synchronized (this) {
             change.accept(state);
-            long nowNs = clockNs.getAsLong();
+            long nowNs = clock.monotonicNs();
             var listeners = state.listeners;
             granted = state.limiter.grant(nowNs).stream().map(listeners::get).toList();
             var delayNs = state.limiter.delayNs();
@@ -113,7 +107,9 @@ public final class CatchUpThrottle {
         }
         var due = OptionalLong.of(nowNs + delayNs);
         state.wakeAtNs = due;
-        timer.schedule(delayNs, () -> update(locked -> locked.onTimer(due)));
+        var _ =
+                timer.schedule(
+                        delayNs, TimeUnit.NANOSECONDS, () -> update(locked -> locked.onTimer(due)));
     }
 
     /// One replication session's share of the limit. See the methods of the same names in
@@ -151,7 +147,7 @@ public final class CatchUpThrottle {
             update(
                     locked -> {
                         locked.transferredBytes += bytes;
-                        locked.limiter.spend(account, bytes, clockNs.getAsLong());
+                        locked.limiter.spend(account, bytes, clock.monotonicNs());
                     });
         }
 

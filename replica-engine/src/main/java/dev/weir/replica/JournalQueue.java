@@ -5,6 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.log.FlushTicket;
 import dev.weir.mailbox.OutputCork;
+import dev.weir.time.Clock;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 
 /// Collects the small flushes of a data directory, and passes them to its journal in groups. One
@@ -25,39 +27,20 @@ public final class JournalQueue {
     /// The shortest time between the starts of two writes while logs compete.
     static final long MIN_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /// Measures and lets pass the time between writes.
-    public interface Timer {
+    /// Measures the time between writes, and blocks the writing thread to space them.
+    ///
+    /// @param sleeper implements [#sleep]
+    public record Timer(Clock clock, LongConsumer sleeper) {
         /// Uses the system's clock.
-        Timer SYSTEM =
-                new Timer() {
-                    @Override
-                    public long nowNs() {
-                        return System.nanoTime();
-                    }
-
-                    @Override
-                    public void sleep(long durationNs) {
-                        LockSupport.parkNanos(durationNs);
-                    }
-                };
+        public static final Timer SYSTEM = new Timer(Clock.SYSTEM, LockSupport::parkNanos);
 
         /// Never waits, for tests that run all tasks on one thread.
-        Timer NONE =
-                new Timer() {
-                    @Override
-                    public long nowNs() {
-                        return 0;
-                    }
-
-                    @Override
-                    public void sleep(long durationNs) {}
-                };
-
-        /// Returns the monotonic time.
-        long nowNs();
+        public static final Timer NONE = new Timer(Clock.of(() -> 0, () -> 0), _ -> {});
 
         /// Blocks for about this long; returns at once unless the duration is positive.
-        void sleep(long durationNs);
+        void sleep(long durationNs) {
+            sleeper.accept(durationNs);
+        }
     }
 
     private record QueuedFlush(FlushTicket ticket, Runnable onComplete, Runnable onRefused) {}
@@ -112,9 +95,9 @@ public final class JournalQueue {
 
     private void write() {
         if (isContended) {
-            timer.sleep(lastStartNs + MIN_INTERVAL_NS - timer.nowNs());
+            timer.sleep(lastStartNs + MIN_INTERVAL_NS - timer.clock().monotonicNs());
         }
-        lastStartNs = timer.nowNs();
+        lastStartNs = timer.clock().monotonicNs();
         var group = takeGroup();
         List<FlushTicket> tickets = new ArrayList<>(group.size());
         for (var flush : group) {

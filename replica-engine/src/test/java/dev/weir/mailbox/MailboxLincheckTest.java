@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.mailbox;
 
+import dev.weir.time.Clock;
+
 import org.jetbrains.lincheck.Lincheck;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,7 +63,7 @@ class MailboxLincheckTest {
                 () -> {
                     var sum = new SummingHandler();
                     var workers = new ConcurrentLinkedQueue<Runnable>();
-                    var mailbox = new Mailbox<>(8, sum, workers::add, () -> 0);
+                    var mailbox = new Mailbox<>(8, sum, workers::add, Clock.of(() -> 0, () -> 0));
                     var other = new Thread(() -> mailbox.post(1));
                     other.start();
                     mailbox.offerInline(2);
@@ -75,7 +77,7 @@ class MailboxLincheckTest {
     private static void run(int capacity, List<Integer> first, List<Integer> second) {
         var sum = new SummingHandler();
         var workers = new ConcurrentLinkedQueue<Runnable>();
-        var mailbox = new Mailbox<>(capacity, sum, workers::add, () -> 0);
+        var mailbox = new Mailbox<>(capacity, sum, workers::add, Clock.of(() -> 0, () -> 0));
         var accepted = new ArrayList<Integer>();
         var acceptedByOther = new ArrayList<Integer>();
         var other = new Thread(() -> offerAll(mailbox, second, acceptedByOther));

@@ -5,6 +5,8 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.time.Clock;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayDeque;
@@ -56,7 +58,7 @@ class MailboxTest {
     }
 
     private Mailbox<String> mailbox(MailboxHandler<String> handler, int capacity) {
-        return new Mailbox<>(capacity, handler, workers::add, () -> 0);
+        return new Mailbox<>(capacity, handler, workers::add, Clock.of(() -> 0, () -> 0));
     }
 
     @Test
@@ -145,7 +147,10 @@ class MailboxTest {
         var nowNs = new AtomicLong();
         var mailbox =
                 new Mailbox<>(
-                        64, new RecordingHandler("a"), workers::add, () -> nowNs.addAndGet(60_000));
+                        64,
+                        new RecordingHandler("a"),
+                        workers::add,
+                        Clock.of(() -> nowNs.addAndGet(60_000), () -> 0));
         for (var i = 0; i < 10; i++) {
             mailbox.offer("e");
         }
@@ -182,7 +187,7 @@ class MailboxTest {
     void handsOffToWorkerAfterLongTurn() {
         var nowNs = new AtomicLong();
         var handler = new RecordingHandler("a");
-        var mailbox = new Mailbox<>(8, handler, workers::add, nowNs::get);
+        var mailbox = new Mailbox<>(8, handler, workers::add, Clock.of(nowNs::get, () -> 0));
         handler.atEnd =
                 events -> {
                     if (events.contains("1")) {
@@ -231,7 +236,7 @@ class MailboxTest {
         var eventsEach = 20_000;
         var state = new OverlapDetector();
         try (var pool = Executors.newFixedThreadPool(3)) {
-            var mailbox = new Mailbox<>(256, state, pool, System::nanoTime);
+            var mailbox = new Mailbox<>(256, state, pool, Clock.SYSTEM);
             var start = new CountDownLatch(1);
             var senders = new ArrayList<Thread>();
             for (var t = 0; t < threads; t++) {

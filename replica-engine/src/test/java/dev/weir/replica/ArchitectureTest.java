@@ -32,6 +32,7 @@ class ArchitectureTest {
                         "dev.weir.mailbox",
                         "dev.weir.common",
                         "dev.weir.diskspace",
+                        "dev.weir.time",
                         "dev.weir.log..",
                         "dev.weir.record..",
                         "java..",
@@ -50,7 +51,11 @@ class ArchitectureTest {
                 .should()
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(
-                        "dev.weir.mailbox", "java..", "org.jspecify.annotations", "org.slf4j..")
+                        "dev.weir.mailbox",
+                        "dev.weir.time",
+                        "java..",
+                        "org.jspecify.annotations",
+                        "org.slf4j..")
                 .because("the mailbox alone determines which thread owns a partition")
                 .check(CLASSES);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.log.FlushTicket;
 import dev.weir.mailbox.OutputCork;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
 
@@ -17,24 +18,13 @@ import java.util.concurrent.CompletableFuture;
 class JournalQueueTest {
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final List<String> events = new ArrayList<>();
-    private final ManualTimer timer = new ManualTimer();
+    private long nowNs;
+    private final JournalQueue.Timer timer =
+            new JournalQueue.Timer(
+                    Clock.of(() -> nowNs, () -> 0), durationNs -> nowNs += Math.max(0, durationNs));
     private final FlushScheduler scheduler =
             new FlushScheduler(tasks::add, 1, new JournalQueue(tasks::add, this::write, timer));
     private boolean isFull;
-
-    private static final class ManualTimer implements JournalQueue.Timer {
-        private long nowNs;
-
-        @Override
-        public long nowNs() {
-            return nowNs;
-        }
-
-        @Override
-        public void sleep(long durationNs) {
-            nowNs += Math.max(0, durationNs);
-        }
-    }
 
     private final class Flush implements FlushTicket {
         private final String name;
@@ -89,12 +79,12 @@ class JournalQueueTest {
         flush("a");
         flush("b");
         flush("a", "b");
-        assertThat(timer.nowNs).isZero();
+        assertThat(nowNs).isZero();
 
         flush("a");
-        assertThat(timer.nowNs).isEqualTo(JournalQueue.MIN_INTERVAL_NS);
+        assertThat(nowNs).isEqualTo(JournalQueue.MIN_INTERVAL_NS);
         flush("a");
-        assertThat(timer.nowNs).isEqualTo(JournalQueue.MIN_INTERVAL_NS);
+        assertThat(nowNs).isEqualTo(JournalQueue.MIN_INTERVAL_NS);
     }
 
     @Test

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.time;
 
+import java.util.function.LongSupplier;
+
 /// A source of monotonic time and wall-clock time.
 ///
 /// Use monotonic time for timeouts and rates. It never decreases, but its origin is arbitrary, so
@@ -34,4 +36,22 @@ public interface Clock {
 
     /// Returns the wall-clock time in milliseconds since the Unix epoch.
     long wallMs();
+
+    /// Returns a clock that reads the given sources, such as the virtual time of a test.
+    ///
+    /// @param monotonicNs the monotonic time in nanoseconds
+    /// @param wallMs the wall-clock time in milliseconds since the Unix epoch
+    static Clock of(LongSupplier monotonicNs, LongSupplier wallMs) {
+        return new Clock() {
+            @Override
+            public long monotonicNs() {
+                return monotonicNs.getAsLong();
+            }
+
+            @Override
+            public long wallMs() {
+                return wallMs.getAsLong();
+            }
+        };
+    }
 }

@@ -15,6 +15,7 @@ import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.MetadataRecord;
 import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.TopicCreated;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
@@ -87,7 +88,12 @@ final class ForwardingSimulation {
                         null,
                         new Meters(),
                         QuotaEnforcer.none());
-        var router = new LeaderRouter(GATEWAY, resolver::leader, net);
+        var router =
+                new LeaderRouter(
+                        GATEWAY,
+                        resolver::leader,
+                        Clock.of(() -> net.nowMs() * 1_000_000, () -> 0),
+                        net);
         produceService = new ProduceService(resolver, router, net, resources);
         for (int i = 0; i < 3; i++) {
             producers.add(new SimForwardingProducer(this, i > 0));

@@ -4,12 +4,17 @@ package dev.weir.sim;
 import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.routing.core.Leadership;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 
 /// Simulates a node that routes requests and streams to the leader of one partition while that
 /// leader changes. Every node runs a real [LeaderRouter] over a model of its view of the
@@ -63,6 +68,7 @@ final class LeaderSearchSimulation {
                     new LeaderRouter(
                             id,
                             _ -> (id == ROUTING_NODE ? image : knownLeaders[id]).toLeadership(),
+                            Clock.of(() -> engine.nowMs() * 1_000_000, () -> 0),
                             timers);
         }
         for (var kind : SimRoutedRequest.Kind.values()) {
@@ -71,15 +77,11 @@ final class LeaderSearchSimulation {
     }
 
     /// Rarely, a poll is six seconds late, as if the node had paused.
-    private final class Timers implements LeaderRouter.Scheduler {
+    private final class Timers implements Scheduler {
 
         @Override
-        public long nowMs() {
-            return engine.nowMs();
-        }
-
-        @Override
-        public void schedule(long delayMs, Runnable task) {
+        public Future<?> schedule(long delay, TimeUnit unit, Runnable task) {
+            long delayMs = unit.toMillis(delay);
             boolean isLate =
                     delayMs == LeaderRetryPolicy.POLL_INTERVAL_MS && engine.nextInt(3_000) == 0;
             if (isLate) {
@@ -87,6 +89,8 @@ final class LeaderSearchSimulation {
                 timerLateUntilMs = engine.nowMs() + 6_000;
             }
             engine.schedule(isLate ? 6_000 : delayMs, "poll", task);
+            // The code under test cancels no tasks.
+            return new CompletableFuture<>();
         }
     }
 

@@ -36,6 +36,7 @@ import dev.weir.replica.storage.DataDirectoryConfig;
 import dev.weir.replica.storage.DirectoryDependencies;
 import dev.weir.replica.storage.DirectoryScrubber;
 import dev.weir.replica.storage.NodeStorageStartupState;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
@@ -139,7 +140,7 @@ final class MistakeProcess implements SimulationEngine.Process, ReplicaControlle
     }
 
     private DataDirectory openDirectory(DataDirectoryConfig config, DirectoryDependencies ports) {
-        var clocks = new Clocks(() -> cluster.storageMs() * 1_000_000, cluster::wallMs);
+        var clocks = new Clocks(Clock.of(() -> cluster.storageMs() * 1_000_000, cluster::wallMs));
         return DataDirectory.open(
                 config,
                 new DataDirectory.Environment(disk, machine.bootId(), clocks, incarnation, ports),

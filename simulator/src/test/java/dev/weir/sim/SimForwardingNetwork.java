@@ -3,7 +3,6 @@ package dev.weir.sim;
 
 import dev.weir.broker.error.PartitionErrors;
 import dev.weir.broker.produce.wire.UpstreamProduceStream;
-import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.record.RecordBatch;
@@ -21,6 +20,7 @@ import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
+import dev.weir.time.Scheduler;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -29,11 +29,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 
 /// Models the environment of the forwarding node in [ForwardingSimulation]: its local replicas, and
 /// its streams to other nodes. Streams preserve order but can stall and break.
 final class SimForwardingNetwork
-        implements UpstreamProduceStream.Connector, LeaderRouter.Scheduler, PartitionRegistry {
+        implements UpstreamProduceStream.Connector, Scheduler, PartitionRegistry {
 
     /// The maximum number of in-flight requests per stream.
     private static final int WINDOW = 6;
@@ -109,14 +111,15 @@ final class SimForwardingNetwork
         return Optional.of(stream);
     }
 
-    @Override
-    public long nowMs() {
+    long nowMs() {
         return engine.nowMs() + 1_000_000;
     }
 
     @Override
-    public void schedule(long delayMs, Runnable task) {
-        engine.schedule(delayMs, "timer", task);
+    public Future<?> schedule(long delay, TimeUnit unit, Runnable task) {
+        engine.schedule(unit.toMillis(delay), "timer", task);
+        // The code under test cancels no tasks.
+        return new CompletableFuture<>();
     }
 
     private final class Stream implements UpstreamProduceStream {

@@ -30,6 +30,7 @@ import dev.weir.replica.shell.PartitionContext;
 import dev.weir.replica.shell.PartitionExecutors;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
@@ -131,7 +132,7 @@ final class SimNodeStorage implements PartitionRegistry {
         var hasRetention = engine.independentRandom(3).nextInt(4) == 0;
         retention =
                 hasRetention ? new RetentionPolicy(-1, 2L * segmentBytes) : RetentionPolicy.FOREVER;
-        var clocks = new Clocks(() -> node.monotonicMs() * 1_000_000, node::wallMs);
+        var clocks = new Clocks(Clock.of(() -> node.monotonicMs() * 1_000_000, node::wallMs));
         services =
                 new PartitionContext(
                         new ReplicaIdentity(node.id(), node.incarnation(), directory.directoryId()),

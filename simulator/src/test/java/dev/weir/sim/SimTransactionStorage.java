@@ -25,6 +25,7 @@ import dev.weir.replica.core.ReplicaLimits;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 import dev.weir.replica.shell.PartitionExecutors;
+import dev.weir.time.Clock;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -93,7 +94,8 @@ final class SimTransactionStorage {
                                 simulation
                                         .checker()
                                         .fail("BROKEN", node + " truncated committed records"),
-                        new Clocks(() -> node.monotonicMs() * 1_000_000, simulation::wallMs),
+                        new Clocks(
+                                Clock.of(() -> node.monotonicMs() * 1_000_000, simulation::wallMs)),
                         ReplicaLimits.DEFAULT.withLagTime(simulation.plan().lagMs()),
                         256,
                         16 << 10);

@@ -15,7 +15,7 @@ import dev.weir.broker.security.authn.ClientInfo;
 import dev.weir.broker.security.authn.ConnectionAuthenticator;
 import dev.weir.broker.security.authn.LoginResult;
 import dev.weir.broker.security.authn.LoginResult.Login;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -60,7 +60,7 @@ public final class ConsoleLogin {
 
     public ConsoleLogin(AuthenticationService authentication, Settings settings) {
         this.authentication = authentication;
-        this.sessions = new SessionStore(settings.idleMs, settings.lifetimeMs, StreamTimer::nowMs);
+        this.sessions = new SessionStore(settings.idleMs, settings.lifetimeMs, Clock.SYSTEM);
         this.cookie = new SessionCookie(settings.clusterId, settings.nodeId, settings.isHttps);
     }
 

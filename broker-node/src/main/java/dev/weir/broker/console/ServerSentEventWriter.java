@@ -3,7 +3,7 @@ package dev.weir.broker.console;
 
 import com.sun.net.httpserver.HttpExchange;
 
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -54,7 +54,7 @@ final class ServerSentEventWriter {
 
     /// Sends a keep-alive comment if nothing has been written for `intervalMs`.
     void sendKeepAlive(long intervalMs) throws IOException {
-        if (StreamTimer.nowMs() - lastWriteMs >= intervalMs) {
+        if (Clock.SYSTEM.monotonicMs() - lastWriteMs >= intervalMs) {
             write(":\n\n");
         }
     }
@@ -63,6 +63,6 @@ final class ServerSentEventWriter {
         var body = exchange.getResponseBody();
         body.write(text.getBytes(StandardCharsets.UTF_8));
         body.flush();
-        lastWriteMs = StreamTimer.nowMs();
+        lastWriteMs = Clock.SYSTEM.monotonicMs();
     }
 }

@@ -2,6 +2,7 @@
 package dev.weir.broker.console;
 
 import dev.weir.broker.security.Principal;
+import dev.weir.time.Clock;
 
 import java.security.SecureRandom;
 import java.util.Base64;
@@ -11,7 +12,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 
 /// The sessions of the browsers that have signed in to this node's console. They exist only in
 /// memory. Nothing runs in the background: expiry is checked on use. Thread-safe.
@@ -29,15 +29,14 @@ final class SessionStore {
     private final Map<String, Session> sessions = new HashMap<>();
     private final long idleMs;
     private final long lifetimeMs;
-    private final LongSupplier clockMs;
+    private final Clock clock;
 
     /// @param idleMs the time without [Session#touch] after which a session ends
     /// @param lifetimeMs the time after which a session ends regardless of its use
-    /// @param clockMs a monotonic clock
-    SessionStore(long idleMs, long lifetimeMs, LongSupplier clockMs) {
+    SessionStore(long idleMs, long lifetimeMs, Clock clock) {
         this.idleMs = idleMs;
         this.lifetimeMs = lifetimeMs;
-        this.clockMs = clockMs;
+        this.clock = clock;
     }
 
     /// One login of a browser. Once it has ended, it never becomes valid again.
@@ -45,7 +44,7 @@ final class SessionStore {
         private final String id;
         private final Principal principal;
         private final BooleanSupplier areCredentialsValid;
-        private final long createdMs = clockMs.getAsLong();
+        private final long createdMs = clock.monotonicMs();
         private long usedMs = createdMs;
         private boolean hasEnded;
 
@@ -65,7 +64,7 @@ final class SessionStore {
         }
 
         synchronized boolean isValid() {
-            long nowMs = clockMs.getAsLong();
+            long nowMs = clock.monotonicMs();
             hasEnded =
                     hasEnded
                             || nowMs - usedMs >= idleMs
@@ -77,7 +76,7 @@ final class SessionStore {
         /// Restarts the idle timeout.
         synchronized void touch() {
             if (isValid()) {
-                usedMs = clockMs.getAsLong();
+                usedMs = clock.monotonicMs();
             }
         }
 

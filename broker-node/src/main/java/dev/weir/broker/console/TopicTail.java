@@ -16,9 +16,9 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
+import dev.weir.time.Clock;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -151,12 +151,12 @@ final class TopicTail implements AutoCloseable {
     /// `{"partitions":[{"partition":0,"found":SearchResponse}],"more":0,"skipped":0}`. Returns
     /// empty if no record matched or was skipped.
     Optional<String> poll(long timeoutMs) {
-        long endMs = StreamTimer.nowMs() + timeoutMs;
+        long endMs = Clock.SYSTEM.monotonicMs() + timeoutMs;
         var found = new TreeMap<Integer, SearchResponse.Builder>();
         var counts = new Counts();
         for (long remainingMs = timeoutMs;
                 remainingMs > 0;
-                remainingMs = endMs - StreamTimer.nowMs()) {
+                remainingMs = endMs - Clock.SYSTEM.monotonicMs()) {
             var batch = reader.pollBatch(Duration.ofMillis(remainingMs));
             batch.ifPresent(each -> collectMatches(each, found, counts));
         }

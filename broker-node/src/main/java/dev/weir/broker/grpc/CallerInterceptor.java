@@ -11,7 +11,7 @@ import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestContext.Source;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -123,7 +123,7 @@ public final class CallerInterceptor implements ServerInterceptor {
             caller =
                     header == null
                             ? connectionContext(call, Authenticator.NONE, source)
-                            : ContextHeader.decode(header, source, StreamTimer.nowMs());
+                            : ContextHeader.decode(header, source, Clock.SYSTEM.monotonicMs());
         } catch (ApiException e) {
             return reject(call, e.error());
         }
@@ -147,7 +147,7 @@ public final class CallerInterceptor implements ServerInterceptor {
                 deadline == null
                         ? caller
                         : caller.withDeadline(
-                                StreamTimer.nowMs()
+                                Clock.SYSTEM.monotonicMs()
                                         + deadline.timeRemaining(TimeUnit.MILLISECONDS));
         return Contexts.interceptCall(
                 Context.current().withValue(CALLER, bounded), call, headers, next);

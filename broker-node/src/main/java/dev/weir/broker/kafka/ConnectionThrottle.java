@@ -6,8 +6,8 @@ import dev.weir.broker.limits.Throttle;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.kafka.KafkaApi;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.security.QuotaKey;
+import dev.weir.time.Clock;
 
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -140,7 +140,7 @@ final class ConnectionThrottle {
 
     /// Returns whether reading has been paused at any time in the last `periodMs`.
     boolean wasReadPausedWithin(long periodMs) {
-        return isReadPaused() || resumedMs > StreamTimer.nowMs() - periodMs;
+        return isReadPaused() || resumedMs > Clock.SYSTEM.monotonicMs() - periodMs;
     }
 
     /// Lifts the pause after the client has closed the connection. A producer with `acks=0` regards
@@ -154,7 +154,7 @@ final class ConnectionThrottle {
         var retry = pausedRead;
         pausedRead = null;
         if (retry != null) {
-            resumedMs = StreamTimer.nowMs();
+            resumedMs = Clock.SYSTEM.monotonicMs();
             retry.run();
         }
     }

@@ -8,7 +8,7 @@ import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.kafka.KafkaFrameCodec;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -59,7 +59,7 @@ public final class ContextField {
                                 ContextHeader.decode(
                                         field.data(),
                                         RequestContext.Source.OTHER_NODE,
-                                        StreamTimer.nowMs()))
+                                        Clock.SYSTEM.monotonicMs()))
                 .map(ContextField::requireClient);
     }
 

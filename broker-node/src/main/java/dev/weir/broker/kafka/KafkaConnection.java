@@ -12,7 +12,7 @@ import dev.weir.broker.net.ClientConnectionRegistry;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.ResourceOwner;
 import dev.weir.mailbox.SerialExecutor;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -117,7 +117,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
     private boolean isOpen;
     private boolean isIdentified;
     private boolean isArrivalCheckScheduled;
-    private final ConnectionTimeouts timeouts = new ConnectionTimeouts(StreamTimer.nowMs());
+    private final ConnectionTimeouts timeouts = new ConnectionTimeouts(Clock.SYSTEM.monotonicMs());
     private @Nullable ChannelHandlerContext handlerContext;
 
     KafkaConnection(
@@ -239,7 +239,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-        timeouts.recordActivity(StreamTimer.nowMs());
+        timeouts.recordActivity(Clock.SYSTEM.monotonicMs());
         var bytes = (ByteBuf) message;
         if (isStopping) {
             bytes.release();
@@ -501,12 +501,12 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
 
     /// See [KafkaCall#expectRetry]. Thread-safe.
     void expectRetry() {
-        retryDeadlineMs = StreamTimer.nowMs() + RETRY_WAIT_MS;
+        retryDeadlineMs = Clock.SYSTEM.monotonicMs() + RETRY_WAIT_MS;
     }
 
     private void stopAfterRetry() {
         long deadlineMs = retryDeadlineMs;
-        long nowMs = StreamTimer.nowMs();
+        long nowMs = Clock.SYSTEM.monotonicMs();
         if (isStopping || deadlineMs <= nowMs) {
             stopNow();
         } else {
@@ -585,9 +585,9 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
             return;
         }
         if (throttle.isReadPaused()) {
-            timeouts.recordActivity(StreamTimer.nowMs());
+            timeouts.recordActivity(Clock.SYSTEM.monotonicMs());
         }
-        if (timeouts.isExpired(ctx.channel(), responses.size(), StreamTimer.nowMs())) {
+        if (timeouts.isExpired(ctx.channel(), responses.size(), Clock.SYSTEM.monotonicMs())) {
             LOG.debug(
                     "Closing the connection of Kafka client {} because it is idle or stalled",
                     caller.address());
@@ -688,7 +688,7 @@ final class KafkaConnection extends ChannelDuplexHandler implements OpenStreamRe
         if (inFlight.remove(call)) {
             inFlightBytes -= call.sizeBytes();
         }
-        timeouts.recordActivity(StreamTimer.nowMs());
+        timeouts.recordActivity(Clock.SYSTEM.monotonicMs());
         responses.complete(handlerContext(), call.slot(), response.parts(), response.onSent());
         if (isStopping) {
             closeIfDrained();

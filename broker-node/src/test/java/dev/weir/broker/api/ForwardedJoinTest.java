@@ -44,6 +44,7 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.TransactionChannel;
+import dev.weir.time.Clock;
 
 import io.grpc.BindableService;
 import io.grpc.Channel;
@@ -188,7 +189,8 @@ class ForwardedJoinTest {
                             leadershipLookups.release();
                             return leadership;
                         },
-                        LeaderRouter.Scheduler.of(timers));
+                        Clock.SYSTEM,
+                        timers);
         service =
                 new GroupGrpcHandler(
                         new GroupService(

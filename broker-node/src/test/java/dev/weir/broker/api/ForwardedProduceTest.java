@@ -42,6 +42,8 @@ import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordReader;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import io.grpc.Channel;
 
@@ -73,7 +75,8 @@ class ForwardedProduceTest {
     private final FakeProduceLeader two = new FakeProduceLeader();
     private final Map<Integer, Channel> peers = new HashMap<>();
     private final StreamTimer timers = new StreamTimer();
-    private LeaderRouter.Scheduler scheduler = LeaderRouter.Scheduler.of(timers);
+    private Clock routerClock = Clock.SYSTEM;
+    private Scheduler scheduler = timers;
     private volatile Leadership leadership = new Leadership.Leader(1, 0);
     private ClusterImage image = ClusterImage.EMPTY;
     private ProduceSession session;
@@ -132,7 +135,7 @@ class ForwardedProduceTest {
     }
 
     private ProduceService service() {
-        var leaders = new LeaderRouter(SELF, _ -> leadership, scheduler);
+        var leaders = new LeaderRouter(SELF, _ -> leadership, routerClock, scheduler);
         var connector =
                 UpstreamProduceStream.Connector.of(
                         new PeerClient(nodeId -> Optional.ofNullable(peers.get(nodeId))));
@@ -153,7 +156,7 @@ class ForwardedProduceTest {
 
     private RecordingListener send(ByteBuffer batch, long timeoutMs) {
         var listener = new RecordingListener();
-        long deadlineMs = scheduler.nowMs() + timeoutMs;
+        long deadlineMs = routerClock.monotonicMs() + timeoutMs;
         var options = new ProduceSession.Options(Acks.ALL, OptionalInt.empty(), deadlineMs);
         session.append(topic(), partition.partition(), batch, options, listener);
         return listener;
@@ -201,7 +204,7 @@ class ForwardedProduceTest {
     @Test
     void propagatesCallerDeadline() {
         session.close();
-        session = session(StreamTimer.nowMs() + 1_000 * TIMEOUT_SECONDS);
+        session = session(Clock.SYSTEM.monotonicMs() + 1_000 * TIMEOUT_SECONDS);
 
         sendSequenced(0);
         one.next();
@@ -469,6 +472,7 @@ class ForwardedProduceTest {
 
     private ManualScheduler useManualScheduler() {
         var manual = new ManualScheduler();
+        routerClock = manual;
         scheduler = manual;
         session.close();
         session = session(RequestContext.NO_DEADLINE);
@@ -612,7 +616,7 @@ class ForwardedProduceTest {
                                         0,
                                         PartitionState.builder(List.of(1), List.of(new UUID(9, 1)))
                                                 .build())));
-        var encoder = new ProtoRecordBatchEncoder(_ -> 1 << 20, System::currentTimeMillis);
+        var encoder = new ProtoRecordBatchEncoder(_ -> 1 << 20, Clock.SYSTEM);
         new ProduceRequestDispatcher(service(), encoder)
                 .produce(request.build(), session, RequestContext.NO_DEADLINE, call);
         one.next();

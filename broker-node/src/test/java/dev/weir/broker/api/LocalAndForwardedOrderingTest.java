@@ -43,6 +43,7 @@ import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.core.ReplicaDiagnostics;
 import dev.weir.replica.storage.PartitionRegistry;
 import dev.weir.replica.storage.ReplicaAssignmentChange;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -88,7 +89,8 @@ class LocalAndForwardedOrderingTest {
                                         onLookup.getAndSet(() -> {}).run();
                                         return router.leader(id);
                                     },
-                                    LeaderRouter.Scheduler.of(timers)),
+                                    Clock.SYSTEM,
+                                    timers),
                             UpstreamProduceStream.Connector.of(
                                     new PeerClient(_ -> Optional.of(other.channel()))),
                             TestResources.create())
@@ -221,7 +223,7 @@ class LocalAndForwardedOrderingTest {
     /// Sends a batch with a sequence number, so that it can be retried if there is no response.
     private void produce(String value) {
         var topic = image.topics().topic(partition.topicId()).orElseThrow();
-        long deadlineMs = StreamTimer.nowMs() + 30_000;
+        long deadlineMs = Clock.SYSTEM.monotonicMs() + 30_000;
         session.append(
                 ResolvedTopic.of(topic),
                 partition.partition(),

@@ -4,6 +4,7 @@ package dev.weir.broker.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.security.Principal;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +16,8 @@ class SessionStoreTest {
 
     private long nowMs;
     private boolean areCredentialsValid = true;
-    private final SessionStore store = new SessionStore(100, 1_000, () -> nowMs);
+    private final SessionStore store =
+            new SessionStore(100, 1_000, Clock.of(() -> nowMs * 1_000_000, () -> 0));
 
     private SessionStore.Session create(Principal principal) {
         return store.create(principal, () -> areCredentialsValid).orElseThrow();

@@ -27,6 +27,7 @@ import dev.weir.broker.security.Authenticator;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.time.Clock;
 
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
@@ -53,7 +54,7 @@ class InternalErrorsTest {
                 new RequestPartitionResolver(
                         1, () -> ClusterImage.EMPTY, new EmptyPartitionRegistry(), access);
         var produceService = new ProduceService(router, null, null, TestResources.create());
-        var encoder = new ProtoRecordBatchEncoder(_ -> 1 << 20, System::currentTimeMillis);
+        var encoder = new ProtoRecordBatchEncoder(_ -> 1 << 20, Clock.SYSTEM);
         var requests = new ProduceRequestDispatcher(produceService, encoder);
         var received = new ArrayList<String>();
         var budget = new MemoryBudget(100);

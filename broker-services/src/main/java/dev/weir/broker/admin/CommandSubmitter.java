@@ -9,13 +9,13 @@ import dev.weir.broker.metadata.CommandCombiner;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.controller.core.CommandOutcome;
 import dev.weir.metadata.controller.core.CommandRejection;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.MetadataChangeAuthor;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,7 +61,7 @@ public final class CommandSubmitter {
     ///   could not be confirmed
     public <R extends CommandResult> CompletionStage<CommittedCommandResult<R>> submit(
             ControllerCommand command, Class<R> resultType, RequestContext caller) {
-        long timeoutMs = caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
+        long timeoutMs = caller.timeoutMs(Clock.SYSTEM.monotonicMs(), ApiLimits.ACK_TIMEOUT_MS);
         var attributed = withAuthor(command, caller);
         var sent =
                 combiner.submit(
@@ -79,10 +79,10 @@ public final class CommandSubmitter {
 
     private CompletionStage<CommandOutcome> sendWithinLimit(
             ControllerCommand command, Duration timeout, RequestContext caller) {
-        long deadlineMs = StreamTimer.nowMs() + timeout.toMillis();
+        long deadlineMs = Clock.SYSTEM.monotonicMs() + timeout.toMillis();
         return limiter.submit(
                 caller.owner().withoutClientId(),
-                () -> send(command, deadlineMs - StreamTimer.nowMs()));
+                () -> send(command, deadlineMs - Clock.SYSTEM.monotonicMs()));
     }
 
     private CompletionStage<CommandOutcome> send(ControllerCommand command, long timeoutMs) {

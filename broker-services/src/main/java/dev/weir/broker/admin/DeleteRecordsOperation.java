@@ -13,11 +13,11 @@ import dev.weir.broker.routing.core.LeaderRetryPolicy;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -182,12 +182,13 @@ final class DeleteRecordsOperation {
                     if (isApplied) {
                         markDeleted(response.logStartOffset());
                         done.complete(null);
-                    } else if (StreamTimer.nowMs() < target.deadlineMs) {
-                        leaderOffsets
-                                .scheduler()
-                                .schedule(
-                                        LeaderRetryPolicy.POLL_INTERVAL_MS,
-                                        () -> awaitLeader(done));
+                    } else if (Clock.SYSTEM.monotonicMs() < target.deadlineMs) {
+                        var _ =
+                                leaderOffsets
+                                        .scheduler()
+                                        .schedule(
+                                                LeaderRetryPolicy.POLL_INTERVAL_MS,
+                                                () -> awaitLeader(done));
                     } else {
                         onLeaderUnconfirmed(
                                 "the leader did not apply the deletion before the deadline");

@@ -16,9 +16,9 @@ import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.common.DeletionBoundary;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.time.Clock;
 
 import java.util.HashSet;
 import java.util.List;
@@ -71,7 +71,7 @@ public final class DeleteRecordsService {
     public CompletionStage<List<DeleteRecordsOutcome>> delete(
             List<PartitionRequest> requests, RequestContext caller) {
         limits.requirePartitions(requests.size());
-        long nowMs = StreamTimer.nowMs();
+        long nowMs = Clock.SYSTEM.monotonicMs();
         long deadlineMs = nowMs + caller.timeoutMs(nowMs, ApiLimits.ACK_TIMEOUT_MS);
         var operations =
                 requests.stream()
@@ -92,7 +92,7 @@ public final class DeleteRecordsService {
     ///
     /// @throws ApiException if [#delete] would reject a request that includes it
     public void validate(PartitionRequest request, RequestContext caller) {
-        var _ = newOperation(request, caller, StreamTimer.nowMs());
+        var _ = newOperation(request, caller, Clock.SYSTEM.monotonicMs());
     }
 
     private DeleteRecordsOperation newOperation(

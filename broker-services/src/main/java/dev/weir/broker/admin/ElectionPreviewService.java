@@ -13,10 +13,10 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.LogTail;
+import dev.weir.time.Clock;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -126,7 +126,8 @@ public record ElectionPreviewService(
     /// not respond within two seconds.
     public CompletableFuture<Map<TopicIdPartition, LogTail>> tails(
             int node, List<TopicIdPartition> partitions) {
-        var self = RequestContext.ofNode(nodeId).withDeadline(StreamTimer.nowMs() + TIMEOUT_MS);
+        var self =
+                RequestContext.ofNode(nodeId).withDeadline(Clock.SYSTEM.monotonicMs() + TIMEOUT_MS);
         return node == nodeId
                 ? localTails(partitions, self)
                 : ElectionPreviewCodec.call(peers, node, self, partitions);

@@ -16,10 +16,10 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.log.LogException;
 import dev.weir.log.quarantine.QuarantineEntry.Reason;
 import dev.weir.log.quarantine.QuarantineReader;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.storage.NodeQuarantine;
+import dev.weir.time.Clock;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -255,7 +255,8 @@ public final class QuarantineService {
                 node == nodeId
                         ? onDisk(local)
                         : remote.apply(
-                                caller.withTimeout(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS));
+                                caller.withTimeout(
+                                        Clock.SYSTEM.monotonicMs(), ApiLimits.ACK_TIMEOUT_MS));
         return result.exceptionally(
                 failure -> {
                     var cause = Failures.unwrap(failure);

@@ -8,10 +8,10 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.controller.core.CommandResult;
+import dev.weir.time.Clock;
 
 import java.util.Collections;
 import java.util.Map;
@@ -157,7 +157,7 @@ public final class RetentionChangeGuard {
     }
 
     private CompletionStage<DeletionPlan> plan(Request request, RequestContext caller) {
-        long timeoutMs = caller.timeoutMs(StreamTimer.nowMs(), 2 * PLAN_TIMEOUT_MS) / 2;
+        long timeoutMs = caller.timeoutMs(Clock.SYSTEM.monotonicMs(), 2 * PLAN_TIMEOUT_MS) / 2;
         return planner.plan(
                 request.scope(), request.values(), timeoutMs, access.visibility(caller));
     }

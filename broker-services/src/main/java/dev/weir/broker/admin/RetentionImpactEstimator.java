@@ -6,10 +6,10 @@ import dev.weir.broker.metadata.TopicSettings;
 import dev.weir.broker.security.core.Visibility;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.LogConfig;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
+import dev.weir.time.Clock;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -60,7 +60,7 @@ record RetentionImpactEstimator(
             }
         }
         var estimates = new ConcurrentHashMap<TopicIdPartition, RetentionImpactEstimate>();
-        return collect(queries, estimates, StreamTimer.nowMs() + timeoutMs)
+        return collect(queries, estimates, Clock.SYSTEM.monotonicMs() + timeoutMs)
                 .completeOnTimeout(true, timeoutMs, TimeUnit.MILLISECONDS)
                 .thenApply(_ -> toPlan(queries, estimates, before, visibility));
     }
@@ -102,7 +102,7 @@ record RetentionImpactEstimator(
                                                 .add(query));
             }
         }
-        if (byLeader.isEmpty() || StreamTimer.nowMs() >= deadlineMs) {
+        if (byLeader.isEmpty() || Clock.SYSTEM.monotonicMs() >= deadlineMs) {
             return CompletableFuture.completedFuture(true);
         }
         var calls = new ArrayList<CompletableFuture<?>>();

@@ -15,7 +15,6 @@ import dev.weir.broker.security.RequestedPartition;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.salvage.SalvagePlan;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.controller.core.ControllerCommand.ElectionKind;
@@ -25,6 +24,7 @@ import dev.weir.metadata.image.TopicImage;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.replica.ReplicaSalvage;
+import dev.weir.time.Clock;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -218,7 +218,7 @@ public final class SalvageService {
                             _ ->
                                     awaitNoLeader(
                                             metadata.image(),
-                                            StreamTimer.nowMs() + RESIGNATION_TIMEOUT_MS))
+                                            Clock.SYSTEM.monotonicMs() + RESIGNATION_TIMEOUT_MS))
                     .thenCompose(
                             next ->
                                     takeOffline(available, next.leaderEpoch())
@@ -241,7 +241,7 @@ public final class SalvageService {
             return metadata.imageAtLeast(image.offset() + 1)
                     .toCompletableFuture()
                     .copy()
-                    .orTimeout(deadlineMs - StreamTimer.nowMs(), TimeUnit.MILLISECONDS)
+                    .orTimeout(deadlineMs - Clock.SYSTEM.monotonicMs(), TimeUnit.MILLISECONDS)
                     .exceptionally(
                             _ -> {
                                 throw failure(

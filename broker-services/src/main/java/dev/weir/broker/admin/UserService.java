@@ -11,7 +11,6 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.DeniedResource;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.config.Secret;
 import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 import dev.weir.metadata.controller.core.FeatureGate;
@@ -21,6 +20,7 @@ import dev.weir.metadata.security.ScramAlgorithm;
 import dev.weir.metadata.security.ScramVerifier;
 import dev.weir.metadata.security.SecurityValidator;
 import dev.weir.metadata.security.UserChange;
+import dev.weir.time.Clock;
 
 import java.util.List;
 import java.util.Map;
@@ -156,7 +156,7 @@ public final class UserService {
     }
 
     private void admitPasswordCheck(String user) {
-        long nowMs = StreamTimer.nowMs();
+        long nowMs = Clock.SYSTEM.monotonicMs();
         recentChecks.values().removeIf(atMs -> nowMs - atMs >= PASSWORD_CHECK_INTERVAL_MS);
         if (recentChecks.putIfAbsent(user, nowMs) != null) {
             throw new ApiException(

@@ -11,7 +11,6 @@ import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.QuorumRole;
 import dev.weir.broker.metadata.QuorumRoleAdmin;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.CommittedVoters;
 import dev.weir.metadata.controller.core.ControllerCommand;
@@ -19,6 +18,7 @@ import dev.weir.metadata.controller.core.FeatureGate;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.QuorumVoter;
+import dev.weir.time.Clock;
 
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -94,7 +94,9 @@ final class VoterChangeOperation {
     }
 
     private QuorumRole awaitLeader() {
-        long endMs = StreamTimer.nowMs() + caller.timeoutMs(StreamTimer.nowMs(), LEADER_TIMEOUT_MS);
+        long endMs =
+                Clock.SYSTEM.monotonicMs()
+                        + caller.timeoutMs(Clock.SYSTEM.monotonicMs(), LEADER_TIMEOUT_MS);
         while (true) {
             var leader = metadata.status().leaderId();
             var role =
@@ -102,7 +104,7 @@ final class VoterChangeOperation {
             if (role.flatMap(QuorumRole::committed).isPresent()) {
                 return role.orElseThrow();
             }
-            if (StreamTimer.nowMs() >= endMs) {
+            if (Clock.SYSTEM.monotonicMs() >= endMs) {
                 throw role.isPresent()
                         ? error(
                                 ErrorReason.VOTER_CHANGE_IN_PROGRESS,
@@ -332,7 +334,7 @@ final class VoterChangeOperation {
         var _ =
                 CompletableFuture.allOf(refreshes)
                         .orTimeout(
-                                caller.timeoutMs(StreamTimer.nowMs(), REFRESH_TIMEOUT_MS),
+                                caller.timeoutMs(Clock.SYSTEM.monotonicMs(), REFRESH_TIMEOUT_MS),
                                 TimeUnit.MILLISECONDS)
                         .handle((_, failure) -> failure == null)
                         .join();

@@ -6,10 +6,10 @@ import dev.weir.broker.error.Failures;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
-import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.security.AuditEvent;
 import dev.weir.broker.security.AuditLog;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,8 +43,7 @@ public final class AuditRecorder implements AuditLog {
 
     /// The destination of the entries, and the timer that delays writes.
     public record Writer(
-            Function<List<AuditEntry>, CompletionStage<Void>> append,
-            LeaderRouter.Scheduler scheduler) {}
+            Function<List<AuditEntry>, CompletionStage<Void>> append, Scheduler scheduler) {}
 
     private final AuditBuffer buffer;
     private final LongAdder dropped = new LongAdder();
@@ -86,7 +85,8 @@ public final class AuditRecorder implements AuditLog {
     public synchronized Optional<NodeProblem> problem() {
         if (failures == 0
                 || (failures < FAILURES_BEFORE_WARNING
-                        && StreamTimer.nowMs() - batchTakenAtMs < FAILING_MS_BEFORE_PROBLEM)) {
+                        && Clock.SYSTEM.monotonicMs() - batchTakenAtMs
+                                < FAILING_MS_BEFORE_PROBLEM)) {
             return Optional.empty();
         }
         return Optional.of(
@@ -104,10 +104,10 @@ public final class AuditRecorder implements AuditLog {
     public void flush(long timeoutMs) {
         write();
         synchronized (this) {
-            long deadlineMs = StreamTimer.nowMs() + timeoutMs;
+            long deadlineMs = Clock.SYSTEM.monotonicMs() + timeoutMs;
             try {
-                while (isPending() && writer != null && StreamTimer.nowMs() < deadlineMs) {
-                    wait(Math.max(1, deadlineMs - StreamTimer.nowMs()));
+                while (isPending() && writer != null && Clock.SYSTEM.monotonicMs() < deadlineMs) {
+                    wait(Math.max(1, deadlineMs - Clock.SYSTEM.monotonicMs()));
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -135,7 +135,7 @@ public final class AuditRecorder implements AuditLog {
     private void schedule(long delayMs) {
         if (writer != null && isPending() && !isScheduled && !isWriting) {
             isScheduled = true;
-            writer.scheduler().schedule(delayMs, this::write);
+            var _ = writer.scheduler().schedule(delayMs, this::write);
         }
     }
 
@@ -150,7 +150,7 @@ public final class AuditRecorder implements AuditLog {
             }
             if (batch.isEmpty()) {
                 batch = buffer.take(AuditTopic.MAX_BATCH_ENTRIES);
-                batchTakenAtMs = StreamTimer.nowMs();
+                batchTakenAtMs = Clock.SYSTEM.monotonicMs();
             }
             entries = batch;
             isWriting = true;

@@ -10,7 +10,6 @@ import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.config.ConfigKeys;
@@ -20,6 +19,7 @@ import dev.weir.record.Compression;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.time.Clock;
 
 import java.time.Duration;
 import java.util.List;
@@ -139,7 +139,7 @@ public final class AuditTopic {
                 0,
                 batch.build(),
                 new ProduceSession.Options(
-                        Acks.ALL, OptionalInt.empty(), StreamTimer.nowMs() + TIMEOUT_MS),
+                        Acks.ALL, OptionalInt.empty(), Clock.SYSTEM.monotonicMs() + TIMEOUT_MS),
                 new ProduceBatchListener() {
                     @Override
                     public void onStored(ProduceReceipt receipt) {

@@ -15,7 +15,6 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.common.LimitUsage;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.history.ImageLookupResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.FeatureLevelSet;
@@ -24,6 +23,7 @@ import dev.weir.metadata.watch.ImageWatch;
 import dev.weir.metadata.watch.ImageWatchEvent;
 import dev.weir.replica.core.LogBounds;
 import dev.weir.replica.storage.PartitionRegistry;
+import dev.weir.time.Clock;
 
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -112,7 +112,7 @@ public final class MetadataReadService {
         if (minimum <= metadata.image().offset()) {
             return CompletableFuture.completedStage(view(caller));
         }
-        long waitMs = caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
+        long waitMs = caller.timeoutMs(Clock.SYSTEM.monotonicMs(), ApiLimits.ACK_TIMEOUT_MS);
         return metadata.imageAtLeast(minimum)
                 .toCompletableFuture()
                 .orTimeout(waitMs, TimeUnit.MILLISECONDS)

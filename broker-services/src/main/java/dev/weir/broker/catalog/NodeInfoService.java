@@ -2,7 +2,8 @@
 package dev.weir.broker.catalog;
 
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import java.util.Map;
 import java.util.Optional;
@@ -41,11 +42,11 @@ public record NodeInfoService(ServerIdentity self, MetadataReadService metadata,
     }
 
     /// Starts the periodic clock comparison, which runs until the timers are closed.
-    public void start(StreamTimer timers) {
+    public void start(Scheduler timers) {
         var _ = timers.schedule(INITIAL_DELAY_MS, () -> compareClocks(timers));
     }
 
-    private void compareClocks(StreamTimer timers) {
+    private void compareClocks(Scheduler timers) {
         var _ = timers.schedule(PERIOD_MS, () -> compareClocks(timers));
         var _ = describe(RequestContext.ofNode(self.nodeId()));
     }
@@ -62,7 +63,7 @@ public record NodeInfoService(ServerIdentity self, MetadataReadService metadata,
                         self.commit(),
                         self.clockWarning(),
                         System.currentTimeMillis(),
-                        StreamTimer.nowMs()));
+                        Clock.SYSTEM.monotonicMs()));
         var queries =
                 metadata.clusterView(caller).brokers().values().stream()
                         .filter(broker -> !broker.isFenced() && broker.nodeId() != self.nodeId())

@@ -6,10 +6,10 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
+import dev.weir.time.Clock;
 
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.LongSupplier;
 
 /// Tracks the nodes that were fenced a moment ago, after a failure or a shutdown.
 ///
@@ -26,7 +26,7 @@ public final class RecentlyFencedNodes implements ImageListener {
 
     private record Fencing(long timeMs, boolean isAfterShutdown) {}
 
-    private final LongSupplier nowMs;
+    private final Clock clock;
 
     @GuardedBy("this")
     private final Map<Integer, Fencing> fencings = new HashMap<>();
@@ -34,9 +34,8 @@ public final class RecentlyFencedNodes implements ImageListener {
     @GuardedBy("this")
     private ClusterImage applied = ClusterImage.EMPTY;
 
-    /// @param nowMs a monotonic clock
-    public RecentlyFencedNodes(LongSupplier nowMs) {
-        this.nowMs = nowMs;
+    public RecentlyFencedNodes(Clock clock) {
+        this.clock = clock;
     }
 
     @Override
@@ -47,7 +46,7 @@ public final class RecentlyFencedNodes implements ImageListener {
                 fencings.remove(broker.nodeId());
             } else if (wasRunning(broker.nodeId())) {
                 fencings.put(
-                        broker.nodeId(), new Fencing(nowMs.getAsLong(), broker.isShuttingDown()));
+                        broker.nodeId(), new Fencing(clock.monotonicMs(), broker.isShuttingDown()));
             }
         }
         applied = image;
@@ -76,7 +75,7 @@ public final class RecentlyFencedNodes implements ImageListener {
     }
 
     private boolean isRecent(Fencing fencing) {
-        return nowMs.getAsLong() - fencing.timeMs() < RETENTION_MS;
+        return clock.monotonicMs() - fencing.timeMs() < RETENTION_MS;
     }
 
     @GuardedBy("this")

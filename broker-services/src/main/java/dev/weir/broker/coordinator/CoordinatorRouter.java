@@ -121,7 +121,7 @@ public record CoordinatorRouter(
             CompletableFuture<RouteTarget> target,
             Retry retry,
             LeaderRequest<A> request) {
-        var bounded = caller.withTimeout(leaders.scheduler().nowMs(), ApiLimits.ACK_TIMEOUT_MS);
+        var bounded = caller.withTimeout(leaders.clock().monotonicMs(), ApiLimits.ACK_TIMEOUT_MS);
         return target.thenCompose(found -> leaders.call(bounded, found, retry, request));
     }
 

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongSupplier;
 
 /// Holds a coordinator's [DiskReserveShare] for each disk that is nearly full.
 ///
@@ -20,8 +19,8 @@ final class DiskReserveShares {
 
     /// Returns the updated share of a disk, or empty if the disk has ample space.
     ///
-    /// @param clockMs the monotonic time
-    Optional<DiskReserveShare> find(DiskHeadroom headroom, LongSupplier clockMs) {
+    /// @param environment provides the time, which is read under the lock of the share
+    Optional<DiskReserveShare> find(DiskHeadroom headroom, CoordinatorEnvironment environment) {
         boolean isLimited = headroom.followerBytes() < DiskHeadroom.AMPLE_BYTES;
         var share =
                 isLimited
@@ -30,7 +29,10 @@ final class DiskReserveShares {
                         : byDirectory.remove(headroom.directoryId());
         if (share != null) {
             synchronized (share) {
-                share.update(headroom.followerBytes(), headroom.leaderBytes(), clockMs.getAsLong());
+                share.update(
+                        headroom.followerBytes(),
+                        headroom.leaderBytes(),
+                        environment.now().nowMs());
             }
         }
         return isLimited ? Optional.ofNullable(share) : Optional.empty();

@@ -173,9 +173,7 @@ final class ShardRuntime<
             listeners.put(callId, listener);
         }
         diskShare =
-                shared.diskShares()
-                        .find(log.diskHeadroom(), () -> environment.now().nowMs())
-                        .orElse(ampleDiskShare);
+                shared.diskShares().find(log.diskHeadroom(), environment).orElse(ampleDiskShare);
         shard.setDiskShare(diskShare);
         decide(time -> shard.handle(event, time));
         requestTick.run();

@@ -36,7 +36,6 @@ import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedPartition;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.replica.Partition;
@@ -45,6 +44,7 @@ import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.core.NotLeaderHint;
 import dev.weir.replica.core.OffsetInspection;
 import dev.weir.replica.core.ReplicaDiagnostics;
+import dev.weir.time.Clock;
 
 import java.util.List;
 import java.util.Optional;
@@ -139,7 +139,7 @@ public record ExplainService(
             CompletableFuture<RouteTarget> target,
             LeaderRequest<A> request,
             Function<Throwable, A> fallback) {
-        long nowMs = StreamTimer.nowMs();
+        long nowMs = Clock.SYSTEM.monotonicMs();
         var bounded = caller.withTimeout(nowMs, LEADER_TIMEOUT_MS);
         var result =
                 target.thenCompose(
@@ -257,7 +257,7 @@ public record ExplainService(
 
     private CompletableFuture<GroupExplanation> atCoordinator(
             GroupSnapshot group, RequestContext caller) {
-        var now = new CoordinatorTimestamp(StreamTimer.nowMs(), System.currentTimeMillis());
+        var now = new CoordinatorTimestamp(Clock.SYSTEM.monotonicMs(), System.currentTimeMillis());
         var image = image();
         var visibility = groups.access().visibility(caller);
         var visible = VisibleGroup.of(group, image, visibility.topics()).group();

@@ -25,13 +25,14 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.security.QuotaKey;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.core.OffsetQuery;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -62,7 +63,7 @@ public final class FetchService {
     final RequestResources resources;
     final MemoryBudget subscriptionMemory;
     final Executor workers;
-    final StreamTimer timers;
+    final Scheduler timers;
     final OpenStreamRegistry streams;
     private final OffsetLookupService offsets;
 
@@ -78,7 +79,7 @@ public final class FetchService {
             RequestResources resources,
             MemoryBudget subscriptionMemory,
             Executor workers,
-            StreamTimer timers,
+            Scheduler timers,
             OpenStreamRegistry streams) {
         this.resolver = resolver;
         this.access = access;
@@ -251,7 +252,7 @@ public final class FetchService {
     }
 
     private static RequestContext withTimeout(RequestContext caller, long waitMs) {
-        return caller.withTimeout(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS + waitMs);
+        return caller.withTimeout(Clock.SYSTEM.monotonicMs(), ApiLimits.ACK_TIMEOUT_MS + waitMs);
     }
 
     static void requireNonNegative(String field, int value) {

@@ -12,12 +12,12 @@ import dev.weir.broker.limits.OverloadErrors;
 import dev.weir.broker.routing.ReadStartPosition;
 import dev.weir.broker.routing.RouteTarget;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.FetchParams;
 import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.Partition;
 import dev.weir.replica.PendingFetch;
+import dev.weir.time.Clock;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -65,7 +65,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
         this.memory = memory;
         replica = service.replica(target);
         errors = target.errors();
-        waitUntilMs = StreamTimer.nowMs() + Math.min(query.maxWaitMs(), MAX_WAIT_MS);
+        waitUntilMs = Clock.SYSTEM.monotonicMs() + Math.min(query.maxWaitMs(), MAX_WAIT_MS);
         maxRecords =
                 query.maxRecords() == 0
                         ? DEFAULT_RECORDS
@@ -107,7 +107,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
                 new FetchParams(offset, maxBytes, errors.requestEpoch(), wait, query.isolation());
         var fetch = replica.fetch(params, outcome -> onOutcome(offset, outcome));
         if (wait) {
-            long waitMs = Math.max(0, waitUntilMs - StreamTimer.nowMs());
+            long waitMs = Math.max(0, waitUntilMs - Clock.SYSTEM.monotonicMs());
             var timer = service.timers.schedule(waitMs, () -> onWaitExpired(fetch, offset));
             service.streams.add(this);
             var _ =
@@ -159,7 +159,7 @@ final class UnaryReadCall implements OpenStreamRegistry.Stream {
             service.resources.meters(caller).fetched(data.slice().sizeBytes());
             if (shouldReadOn(offset, records)) {
                 memory.release();
-                fetch(records.nextOffset(), StreamTimer.nowMs() < waitUntilMs);
+                fetch(records.nextOffset(), Clock.SYSTEM.monotonicMs() < waitUntilMs);
             } else {
                 result.complete(records);
             }

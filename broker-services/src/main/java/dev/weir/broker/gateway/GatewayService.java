@@ -17,9 +17,9 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.broker.transaction.TransactionCoordinator;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
+import dev.weir.time.Clock;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
@@ -87,7 +87,8 @@ public final class GatewayService {
                             encryption == null
                                     ? null
                                     : encryption.newHandler(OptionalInt.of(nodeId)),
-                            greeting.apply(ContextHeader.encode(caller, StreamTimer.nowMs())));
+                            greeting.apply(
+                                    ContextHeader.encode(caller, Clock.SYSTEM.monotonicMs())));
                 });
     }
 

@@ -140,7 +140,7 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
                 caller.source() == RequestContext.Source.THIS_NODE ? withIncarnation(join) : join;
         findTarget(
                 join.group(),
-                router.leaders().scheduler().nowMs() + LeaderRetryPolicy.LEADER_WAIT_MS);
+                router.leaders().clock().monotonicMs() + LeaderRetryPolicy.LEADER_WAIT_MS);
     }
 
     private void authorize(Join join, String group) {
@@ -198,11 +198,16 @@ final class RoutedMemberStream implements MemberStream, Route.Listener {
 
     private void retryFindTarget(String group, long deadlineMs, Throwable failure) {
         var error = Failures.toError("the search for a group coordinator", failure);
-        var scheduler = router.leaders().scheduler();
-        if (!LeaderErrors.isLeadershipError(error.reason()) || scheduler.nowMs() >= deadlineMs) {
+        var leaders = router.leaders();
+        if (!LeaderErrors.isLeadershipError(error.reason())
+                || leaders.clock().monotonicMs() >= deadlineMs) {
             throw new ApiException(error);
         }
-        scheduler.schedule(CREATION_BACKOFF_MS, () -> run(() -> findTarget(group, deadlineMs)));
+        var _ =
+                leaders.scheduler()
+                        .schedule(
+                                CREATION_BACKOFF_MS,
+                                () -> run(() -> findTarget(group, deadlineMs)));
     }
 
     @Override

@@ -19,11 +19,11 @@ import dev.weir.broker.status.ResultCache;
 import dev.weir.broker.status.core.ClusterStatus;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.broker.status.core.NodeReport.ProcessInfo;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerMembership;
 import dev.weir.metadata.record.BrokerRegistration;
+import dev.weir.time.Clock;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -137,7 +137,7 @@ public final class HealthService {
                             var caughtUp = new CompletableFuture<ClusterStatus>();
                             awaitMetadata(
                                     offset,
-                                    StreamTimer.nowMs() + CATCH_UP_TIMEOUT_MS,
+                                    Clock.SYSTEM.monotonicMs() + CATCH_UP_TIMEOUT_MS,
                                     () -> caughtUp.complete(clusterStatus));
                             return caughtUp;
                         });
@@ -146,7 +146,7 @@ public final class HealthService {
     /// Polls instead of waiting for the image, so that nothing accumulates on a node that is cut
     /// off and the evaluation does not run on the thread that applies metadata.
     private void awaitMetadata(long offset, long deadlineMs, Runnable callback) {
-        if (incidents.image().offset() >= offset || StreamTimer.nowMs() >= deadlineMs) {
+        if (incidents.image().offset() >= offset || Clock.SYSTEM.monotonicMs() >= deadlineMs) {
             callback.run();
         } else {
             CompletableFuture.delayedExecutor(CATCH_UP_TIMEOUT_MS / 50, TimeUnit.MILLISECONDS)

@@ -3,6 +3,8 @@ package dev.weir.broker.lifecycle;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
+import dev.weir.time.Clock;
+
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -41,7 +43,7 @@ public final class StallMonitor {
     private final List<Probe> eventLoops;
     private final List<Probe> workers;
     private final LongSupplier oldestFlushMs;
-    private final LongSupplier nowMs;
+    private final Clock clock;
     private final LongUnaryOperator cpuTime;
 
     private record Delay(long ageMs, long stallMs) {
@@ -55,17 +57,17 @@ public final class StallMonitor {
     /// @param eventLoops the network threads, which serve connections and also run partition events
     /// @param workers the pools that run the remaining partition events
     /// @param oldestFlushMs the age of the oldest flush in progress, or 0 if there is none
-    /// @param nowMs monotonic time, excluding pauses of this process
+    /// @param clock its monotonic time must exclude pauses of this process
     public StallMonitor(
             List<? extends Executor> eventLoops,
             List<? extends Executor> workers,
             LongSupplier oldestFlushMs,
-            LongSupplier nowMs) {
+            Clock clock) {
         this(
                 eventLoops,
                 workers,
                 oldestFlushMs,
-                nowMs,
+                clock,
                 ManagementFactory.getThreadMXBean()::getThreadCpuTime);
     }
 
@@ -74,10 +76,10 @@ public final class StallMonitor {
             List<? extends Executor> eventLoops,
             List<? extends Executor> workers,
             LongSupplier oldestFlushMs,
-            LongSupplier nowMs,
+            Clock clock,
             LongUnaryOperator cpuTime) {
         this.oldestFlushMs = oldestFlushMs;
-        this.nowMs = nowMs;
+        this.clock = clock;
         this.cpuTime = cpuTime;
         this.eventLoops = eventLoops.stream().map(loop -> new Probe(loop)).toList();
         this.workers = workers.stream().map(pool -> new Probe(pool)).toList();
@@ -138,7 +140,7 @@ public final class StallMonitor {
         private boolean isPending;
 
         @GuardedBy("this")
-        private long sentMs = nowMs.getAsLong() - PROBE_INTERVAL_MS;
+        private long sentMs = clock.monotonicMs() - PROBE_INTERVAL_MS;
 
         @GuardedBy("this")
         private long threadId = NO_THREAD;
@@ -156,7 +158,7 @@ public final class StallMonitor {
 
         Delay measure() {
             synchronized (this) {
-                long atMs = nowMs.getAsLong();
+                long atMs = clock.monotonicMs();
                 if (isPending) {
                     long cpuNs = threadCpuNs();
                     if (cpuNs - progressCpuNs >= MIN_PROGRESS_NS) {

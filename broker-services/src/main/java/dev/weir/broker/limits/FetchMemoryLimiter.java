@@ -4,7 +4,7 @@ package dev.weir.broker.limits;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.common.ResourceOwner;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
@@ -96,7 +96,7 @@ public final class FetchMemoryLimiter {
 
     private void check() {
         try {
-            revokeOverdue(StreamTimer.nowMs());
+            revokeOverdue(Clock.SYSTEM.monotonicMs());
         } finally {
             isCheckScheduled.set(false);
             scheduleCheck();
@@ -281,7 +281,7 @@ public final class FetchMemoryLimiter {
             boolean wasEmpty = heldBytes + reservedBytes == 0;
             boolean isEmpty = held + reserved == 0;
             if (heldBytes == 0 && !isEmpty) {
-                sinceMs = StreamTimer.nowMs();
+                sinceMs = Clock.SYSTEM.monotonicMs();
             }
             heldBytes = held;
             reservedBytes = reserved;

@@ -15,6 +15,8 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.security.QuotaKey;
 import dev.weir.metadata.watch.ImageListener;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +29,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
-import java.util.function.LongSupplier;
 
 /// Enforces client quotas (KIP-13, KIP-55, KIP-124, KIP-599, KIP-612) on one node, for all of its
 /// protocols, connections and threads together. Streams and connections use a [Throttle], and
@@ -49,13 +50,8 @@ public final class QuotaEnforcer implements ImageListener {
     /// applies to heartbeats.
     private static final long MAX_REQUEST_DELAY_MS = 1_000;
 
-    /// Runs a task once after a delay, on another thread.
-    public interface Scheduler {
-        Future<?> schedule(long delayMs, Runnable task);
-    }
-
     private final Scheduler scheduler;
-    private final LongSupplier clockMs;
+    private final Clock clock;
     private final OpenStreamRegistry streams;
     private final RequestMeters meters;
     private final Set<Throttle> waiters = ConcurrentHashMap.newKeySet();
@@ -74,15 +70,12 @@ public final class QuotaEnforcer implements ImageListener {
 
     /// Creates an enforcer that has no quotas until it receives an image.
     ///
-    /// @param clockMs the monotonic clock
+    /// @param scheduler runs its tasks on another thread
     /// @param streams ends delayed calls at shutdown
     public QuotaEnforcer(
-            Scheduler scheduler,
-            LongSupplier clockMs,
-            OpenStreamRegistry streams,
-            RequestMeters meters) {
+            Scheduler scheduler, Clock clock, OpenStreamRegistry streams, RequestMeters meters) {
         this.scheduler = scheduler;
-        this.clockMs = clockMs;
+        this.clock = clock;
         this.streams = streams;
         this.meters = meters;
     }
@@ -90,8 +83,8 @@ public final class QuotaEnforcer implements ImageListener {
     /// Returns an enforcer for code that runs without quotas. It must not be given any.
     public static QuotaEnforcer none() {
         return new QuotaEnforcer(
-                (_, _) -> new CompletableFuture<>(),
-                () -> 0,
+                (_, _, _) -> new CompletableFuture<>(),
+                Clock.of(() -> 0, () -> 0),
                 new OpenStreamRegistry(),
                 RequestMeters.NONE);
     }
@@ -222,7 +215,7 @@ public final class QuotaEnforcer implements ImageListener {
     }
 
     long nowMs() {
-        return clockMs.getAsLong();
+        return clock.monotonicMs();
     }
 
     /// Starts the timer of a wait whose delay was computed from `basis`.

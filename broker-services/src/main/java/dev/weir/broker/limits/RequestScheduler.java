@@ -2,6 +2,8 @@
 package dev.weir.broker.limits;
 
 import dev.weir.common.ResourceOwner;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -12,6 +14,7 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -67,9 +70,9 @@ public final class RequestScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(RequestScheduler.class);
     private static final ThreadLocal<@Nullable RequestScheduler> CURRENT = new ThreadLocal<>();
 
-    private final Timer timer;
+    private final Scheduler timer;
     private final LongSupplier queueAgeMs;
-    private final LongSupplier nanoTime;
+    private final Clock clock;
     private final LongSupplier cpuTimeNs;
     private final FairRequestQueue waiting = new FairRequestQueue(SLICE_NS);
 
@@ -91,18 +94,14 @@ public final class RequestScheduler {
 
     private record LongRequest(long durationNs, long endNs) {}
 
-    /// Runs a task on the event loop after a delay, and after the loop has polled its connections.
-    interface Timer {
-        void schedule(Runnable task, long delayNs);
-    }
-
+    /// @param timer runs a task on the event loop, after the loop has polled its connections
     /// @param cpuTimeNs returns the CPU time of the calling thread
     RequestScheduler(
-            Timer timer, LongSupplier queueAgeMs, LongSupplier nanoTime, LongSupplier cpuTimeNs) {
+            Scheduler timer, LongSupplier queueAgeMs, Clock clock, LongSupplier cpuTimeNs) {
         this.cpuTimeNs = cpuTimeNs;
         this.timer = timer;
         this.queueAgeMs = queueAgeMs;
-        this.nanoTime = nanoTime;
+        this.clock = clock;
     }
 
     /// Gives an event loop its scheduler. Call it before the loop serves a client.
@@ -111,20 +110,20 @@ public final class RequestScheduler {
     ///   thread-safe and must not block
     public static void install(ScheduledExecutorService loop, LongSupplier queueAgeMs) {
         // A task that is submitted with execute() could run before the loop polls its connections.
-        Timer timer =
-                (task, delayNs) -> {
+        Scheduler timer =
+                (delay, unit, task) -> {
                     try {
-                        var _ = loop.schedule(task, delayNs, TimeUnit.NANOSECONDS);
+                        return loop.schedule(task, delay, unit);
                     } catch (RejectedExecutionException e) {
                         LOG.debug("Not resuming requests because the node is shutting down", e);
+                        return CompletableFuture.failedFuture(e);
                     }
                 };
         loop.execute(
                 () -> {
                     LongSupplier cpuTimeNs =
                             ManagementFactory.getThreadMXBean()::getCurrentThreadCpuTime;
-                    CURRENT.set(
-                            new RequestScheduler(timer, queueAgeMs, System::nanoTime, cpuTimeNs));
+                    CURRENT.set(new RequestScheduler(timer, queueAgeMs, Clock.SYSTEM, cpuTimeNs));
                 });
     }
 
@@ -167,7 +166,7 @@ public final class RequestScheduler {
             return;
         }
         isTiming = true;
-        startNs = nanoTime.getAsLong();
+        startNs = clock.monotonicNs();
         long startCpuNs = cpuTimeNs.getAsLong();
         try {
             work.run();
@@ -184,7 +183,7 @@ public final class RequestScheduler {
     /// connections have waited. The owner is judged by CPU time, because a pause of the whole
     /// process can interrupt anybody's request.
     private void charge(Supplier<ResourceOwner> owner, long startCpuNs) {
-        long endNs = nanoTime.getAsLong();
+        long endNs = clock.monotonicNs();
         long durationNs = endNs - startNs;
         usedNs += durationNs;
         if (!isResuming && durationNs < SLICE_NS) {
@@ -203,7 +202,7 @@ public final class RequestScheduler {
     private void scheduleSlice() {
         if (!isSliceScheduled && (usedNs >= SLICE_NS || !waiting.isEmpty())) {
             isSliceScheduled = true;
-            timer.schedule(this::startSlice, pauseNs());
+            var _ = timer.schedule(pauseNs(), TimeUnit.NANOSECONDS, this::startSlice);
         }
     }
 
@@ -216,9 +215,8 @@ public final class RequestScheduler {
         var requests = new ArrayDeque<>(waiting.removeAll(owner));
         paused.put(owner, requests);
         long durationNs = Math.min(previous.durationNs, request.durationNs);
-        timer.schedule(
-                () -> endPause(owner, requests),
-                Math.min(MAX_OWNER_PAUSE_NS, PAUSE_FACTOR * durationNs));
+        long pauseNs = Math.min(MAX_OWNER_PAUSE_NS, PAUSE_FACTOR * durationNs);
+        var _ = timer.schedule(pauseNs, TimeUnit.NANOSECONDS, () -> endPause(owner, requests));
     }
 
     private void endPause(ResourceOwner owner, Queue<Runnable> requests) {
@@ -228,7 +226,7 @@ public final class RequestScheduler {
     }
 
     private boolean hasTime() {
-        return usedNs + (isTiming ? nanoTime.getAsLong() - startNs : 0) < SLICE_NS;
+        return usedNs + (isTiming ? clock.monotonicNs() - startNs : 0) < SLICE_NS;
     }
 
     private long pauseNs() {

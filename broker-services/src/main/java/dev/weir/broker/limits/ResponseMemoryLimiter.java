@@ -4,13 +4,13 @@ package dev.weir.broker.limits;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.common.ResourceOwner;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.function.LongSupplier;
 
 /// Bounds the memory of responses that carry no records, such as metadata, from when they are built
 /// until they are sent. A small request can ask for a large response, for example by naming one
@@ -34,7 +34,7 @@ public final class ResponseMemoryLimiter {
     private static final long HOLD_BYTES_PER_MS = 1_000;
 
     private final MemoryBudget budget;
-    private final LongSupplier clockMs;
+    private final Clock clock;
 
     /// The leases of serialized responses.
     @GuardedBy("itself")
@@ -44,16 +44,14 @@ public final class ResponseMemoryLimiter {
     private long rejections;
 
     /// @param limitBytes the number of bytes that may be held at once
-    /// @param clockMs the monotonic clock, in milliseconds
-    public ResponseMemoryLimiter(long limitBytes, LongSupplier clockMs) {
-        this(new MemoryBudget(limitBytes), clockMs);
+    public ResponseMemoryLimiter(long limitBytes, Clock clock) {
+        this(new MemoryBudget(limitBytes), clock);
     }
 
     /// @param budget must have no other user
-    /// @param clockMs the monotonic clock, in milliseconds
-    public ResponseMemoryLimiter(MemoryBudget budget, LongSupplier clockMs) {
+    public ResponseMemoryLimiter(MemoryBudget budget, Clock clock) {
         this.budget = budget;
-        this.clockMs = clockMs;
+        this.clock = clock;
     }
 
     /// Creates an empty lease.
@@ -143,7 +141,7 @@ public final class ResponseMemoryLimiter {
 
         @GuardedBy("unsent")
         private boolean tryHoldByRevoking(long bytes, List<Runnable> revoked) {
-            long nowMs = clockMs.getAsLong();
+            long nowMs = clock.monotonicMs();
             var totals = budget.totals();
             long ownBytes = totals.usedBy(owner.withoutClientId());
             for (var lease : new ArrayList<>(unsent)) {
@@ -174,7 +172,7 @@ public final class ResponseMemoryLimiter {
             synchronized (unsent) {
                 if (heldBytes > 0) {
                     shrinkTo(serializedBytes);
-                    overdueMs = clockMs.getAsLong() + HOLD_MS + heldBytes / HOLD_BYTES_PER_MS;
+                    overdueMs = clock.monotonicMs() + HOLD_MS + heldBytes / HOLD_BYTES_PER_MS;
                     onRevoked = revoke;
                     unsent.add(this);
                 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits;
 
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import java.util.function.BooleanSupplier;
 
@@ -10,11 +11,11 @@ import java.util.function.BooleanSupplier;
 /// Thread-safe.
 public final class StreamIdleTimeout {
 
-    private final StreamTimer timers;
+    private final Scheduler timers;
     private final long idleMs;
     private final BooleanSupplier mayBeIdle;
     private final Runnable onIdle;
-    private volatile long lastActiveMs = StreamTimer.nowMs();
+    private volatile long lastActiveMs = Clock.SYSTEM.monotonicMs();
     private volatile boolean closed;
 
     /// Creates a timeout, which is inactive until [#start].
@@ -23,7 +24,7 @@ public final class StreamIdleTimeout {
     ///   restarts the timeout
     /// @param onIdle closes the stream; called at most once
     public StreamIdleTimeout(
-            StreamTimer timers, long idleMs, BooleanSupplier mayBeIdle, Runnable onIdle) {
+            Scheduler timers, long idleMs, BooleanSupplier mayBeIdle, Runnable onIdle) {
         this.timers = timers;
         this.idleMs = idleMs;
         this.mayBeIdle = mayBeIdle;
@@ -36,7 +37,7 @@ public final class StreamIdleTimeout {
 
     /// Records activity, which restarts the timeout.
     public void touch() {
-        lastActiveMs = StreamTimer.nowMs();
+        lastActiveMs = Clock.SYSTEM.monotonicMs();
     }
 
     public void close() {
@@ -54,7 +55,7 @@ public final class StreamIdleTimeout {
         if (!mayBeIdle.getAsBoolean()) {
             touch();
         }
-        long remainingMs = lastActiveMs + idleMs - StreamTimer.nowMs();
+        long remainingMs = lastActiveMs + idleMs - Clock.SYSTEM.monotonicMs();
         if (remainingMs <= 0) {
             closed = true;
             onIdle.run();

@@ -6,10 +6,11 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
+import dev.weir.time.Clock;
+
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
 /// Limits repeated warnings and errors, which would otherwise fill the disk and hide all other
 /// lines. At most [#MAX_EVENTS_PER_KIND] events of each kind pass per minute; a kind is a logger
@@ -37,7 +38,7 @@ final class LogRateLimiter {
         private int lines;
     }
 
-    private final LongSupplier nowNs;
+    private final Clock clock;
 
     @GuardedBy("itself")
     private final Map<String, Window> windows =
@@ -50,9 +51,8 @@ final class LogRateLimiter {
                 }
             };
 
-    /// @param nowNs the monotonic clock, in nanoseconds
-    LogRateLimiter(LongSupplier nowNs) {
-        this.nowNs = nowNs;
+    LogRateLimiter(Clock clock) {
+        this.clock = clock;
     }
 
     /// Counts the event and returns whether to write it.
@@ -70,7 +70,7 @@ final class LogRateLimiter {
             var window =
                     windows.computeIfAbsent(
                             event.getLoggerName() + ' ' + event.getMessage(), _ -> new Window());
-            long now = nowNs.getAsLong();
+            long now = clock.monotonicNs();
             if (window.lines == 0 || now - window.startNs >= WINDOW_NS) {
                 window.startNs = now;
                 window.lines = 0;

@@ -16,6 +16,7 @@ import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.LoggingFormat;
 import dev.weir.broker.config.LoggingLevel;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -163,7 +164,7 @@ public final class Logging {
             Map<String, LoggingLevel> levels,
             LoggingFormat format,
             OutputStream out) {
-        start(level, levels, format, new LogRateLimiter(System::nanoTime), out);
+        start(level, levels, format, new LogRateLimiter(Clock.SYSTEM), out);
     }
 
     static void start(

@@ -3,10 +3,10 @@ package dev.weir.broker.net;
 
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
+import dev.weir.time.Clock;
 
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
@@ -70,7 +70,7 @@ public final class ClientConnectionRegistry implements ImageListener {
 
     /// Returns the open connections, in no particular order.
     public Stream<ClientConnection> connections() {
-        long nowMs = StreamTimer.nowMs();
+        long nowMs = Clock.SYSTEM.monotonicMs();
         return entries.stream().map(entry -> entry.describe(nowMs));
     }
 
@@ -94,7 +94,7 @@ public final class ClientConnectionRegistry implements ImageListener {
         private final Channel channel;
         private final InetSocketAddress peer;
         private final Supplier<@Nullable Principal> firstLogin;
-        private final long acceptedMs = StreamTimer.nowMs();
+        private final long acceptedMs = Clock.SYSTEM.monotonicMs();
         private volatile String protocol = "";
         private volatile @Nullable RequestContext caller;
 

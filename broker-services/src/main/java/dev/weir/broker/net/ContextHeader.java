@@ -10,7 +10,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -48,7 +48,7 @@ public final class ContextHeader {
                         next.newCall(method, options)) {
                     @Override
                     public void start(Listener<R> listener, Metadata headers) {
-                        headers.put(KEY, encode(caller, StreamTimer.nowMs()));
+                        headers.put(KEY, encode(caller, Clock.SYSTEM.monotonicMs()));
                         super.start(listener, headers);
                     }
                 };

@@ -3,7 +3,7 @@ package dev.weir.broker.net;
 
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -100,7 +100,7 @@ public final class PeerClient {
                     deadlineMs == RequestContext.NO_DEADLINE
                             ? options
                             : options.withDeadlineAfter(
-                                    Math.max(1, deadlineMs - StreamTimer.nowMs()),
+                                    Math.max(1, deadlineMs - Clock.SYSTEM.monotonicMs()),
                                     TimeUnit.MILLISECONDS);
             // The current thread may be handling an unrelated call, whose cancellation must not
             // cancel this one.

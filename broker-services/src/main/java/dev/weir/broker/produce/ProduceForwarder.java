@@ -225,7 +225,7 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
     private void scheduleExpiry() {
         if (!isExpiryScheduled && !partitions.isEmpty()) {
             isExpiryScheduled = true;
-            router.scheduler().schedule(EXPIRY_INTERVAL_MS, () -> execute(this::expire));
+            var _ = router.scheduler().schedule(EXPIRY_INTERVAL_MS, () -> execute(this::expire));
         }
     }
 
@@ -252,7 +252,7 @@ final class ProduceForwarder implements UpstreamProduceStream.Listener {
     }
 
     long nowMs() {
-        return router.scheduler().nowMs();
+        return router.clock().monotonicMs();
     }
 
     /// Returns whether this session has batches for the partition at the local replica. Forwarded

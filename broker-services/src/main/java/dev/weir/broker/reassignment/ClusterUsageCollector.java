@@ -8,8 +8,8 @@ import dev.weir.broker.reassignment.wire.NodeUsageCodec;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.core.Visibility;
 import dev.weir.broker.status.OutageStartTracker;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.time.Clock;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -40,7 +40,8 @@ public record ClusterUsageCollector(
             ClusterImage image, Collection<UUID> topicIds, Visibility visibility) {
         var topics = new HashSet<>(topicIds);
         image.topics().reassigning().forEach(id -> topics.add(id.topicId()));
-        var self = RequestContext.ofNode(nodeId).withDeadline(StreamTimer.nowMs() + TIMEOUT_MS);
+        var self =
+                RequestContext.ofNode(nodeId).withDeadline(Clock.SYSTEM.monotonicMs() + TIMEOUT_MS);
         var reports = new ConcurrentHashMap<Integer, NodeUsage>();
         var pending = new ArrayList<CompletableFuture<?>>();
         for (var broker : image.brokers().all()) {

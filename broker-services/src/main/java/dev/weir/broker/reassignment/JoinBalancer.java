@@ -10,11 +10,12 @@ import dev.weir.broker.reassignment.core.JoinBalancePolicy.Decision;
 import dev.weir.broker.reassignment.core.PlacementPlan;
 import dev.weir.broker.reassignment.core.ReassignmentPlanner;
 import dev.weir.broker.security.core.Visibility;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.controller.core.ControllerCommand.MembershipChange;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,14 +43,14 @@ public final class JoinBalancer implements ImageListener {
     private final MetadataSource metadata;
     private final ReassignmentCommands commands;
     private final ClusterUsageCollector collector;
-    private final StreamTimer timers;
+    private final Scheduler timers;
     private final AtomicBoolean isChecking = new AtomicBoolean();
     private final JoinBalancePolicy policy = new JoinBalancePolicy();
     private String loggedCondition = "";
 
     /// Creates a balancer, which the caller must subscribe to metadata changes.
     public JoinBalancer(
-            CommandSubmitter submitter, ClusterUsageCollector collector, StreamTimer timers) {
+            CommandSubmitter submitter, ClusterUsageCollector collector, Scheduler timers) {
         this.metadata = submitter.metadata();
         this.commands =
                 new ReassignmentCommands(
@@ -102,7 +103,7 @@ public final class JoinBalancer implements ImageListener {
             return CompletableFuture.completedStage(image.offset());
         }
         boolean hasUnhealthyPartitions = !collector.outages().unhealthyPartitions().isEmpty();
-        return switch (policy.decide(image, hasUnhealthyPartitions, StreamTimer.nowMs())) {
+        return switch (policy.decide(image, hasUnhealthyPartitions, Clock.SYSTEM.monotonicMs())) {
             case Decision.Wait(var waitingFor) -> {
                 logWaiting(joining, waitingFor);
                 yield CompletableFuture.completedStage(image.offset());

@@ -3,7 +3,6 @@ package dev.weir.broker.reassignment;
 
 import dev.weir.broker.admin.CommandSubmitter;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.controller.core.CommandResult;
 import dev.weir.metadata.controller.core.ControllerCommand.AlterReassignments;
 import dev.weir.metadata.controller.core.ControllerCommand.ReportVerifiedReplicas;
@@ -13,6 +12,8 @@ import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.replica.Partition;
 import dev.weir.replica.storage.DataDirectories;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,7 +53,7 @@ public final class RemainingReplicaVerifier implements ImageListener {
     private final int nodeId;
     private final CommandSubmitter submitter;
     private final DataDirectories storage;
-    private final StreamTimer timers;
+    private final Scheduler timers;
     private final Executor executor;
     private final AtomicBoolean isChecking = new AtomicBoolean();
 
@@ -64,7 +65,7 @@ public final class RemainingReplicaVerifier implements ImageListener {
             int nodeId,
             CommandSubmitter submitter,
             DataDirectories storage,
-            StreamTimer timers,
+            Scheduler timers,
             Executor executor) {
         this.nodeId = nodeId;
         this.submitter = submitter;
@@ -124,11 +125,11 @@ public final class RemainingReplicaVerifier implements ImageListener {
                                 .toList());
         // A scan that keeps failing must not always come first.
         Collections.shuffle(due);
-        return scanNext(due.iterator(), StreamTimer.nowMs() + REPORT_INTERVAL_MS);
+        return scanNext(due.iterator(), Clock.SYSTEM.monotonicMs() + REPORT_INTERVAL_MS);
     }
 
     private CompletionStage<Void> scanNext(Iterator<TopicIdPartition> due, long deadlineMs) {
-        if (!due.hasNext() || StreamTimer.nowMs() >= deadlineMs) {
+        if (!due.hasNext() || Clock.SYSTEM.monotonicMs() >= deadlineMs) {
             return CompletableFuture.allOf();
         }
         var id = due.next();

@@ -13,11 +13,11 @@ import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.record.Record;
 import dev.weir.record.RecordFormatException;
 import dev.weir.record.RecordReader;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
@@ -130,7 +130,7 @@ public final class RecordResender implements AutoCloseable {
     private final class Step {
 
         private final Request request;
-        private final long startMs = StreamTimer.nowMs();
+        private final long startMs = Clock.SYSTEM.monotonicMs();
 
         /// Acknowledgements by source offset, ascending.
         private final Map<Long, CompletableFuture<?>> sends = new LinkedHashMap<>();
@@ -205,7 +205,7 @@ public final class RecordResender implements AutoCloseable {
 
         private boolean isOutOfTime() {
             long limitMs = nextOffset > request.fromOffset ? STEP_MS : TIMEOUT.toMillis();
-            return StreamTimer.nowMs() - startMs >= limitMs;
+            return Clock.SYSTEM.monotonicMs() - startMs >= limitMs;
         }
 
         private void readBatch(Reader reader) {
@@ -279,7 +279,7 @@ public final class RecordResender implements AutoCloseable {
                 if (sentBytes >= checkpointBytes) {
                     checkpointBytes = 2 * sentBytes;
                     var _ = sent.handle((_, _) -> true).join();
-                    isSlow = StreamTimer.nowMs() - startMs >= SLOW_STEP_MS;
+                    isSlow = Clock.SYSTEM.monotonicMs() - startMs >= SLOW_STEP_MS;
                 }
             } catch (ClientException e) {
                 reject(record, e);

@@ -7,7 +7,8 @@ import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.mailbox.SerialExecutor;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -32,33 +33,9 @@ import java.util.function.Function;
 /// Thread-safe; never blocks. No timer runs while all routes lead to this node.
 public final class LeaderRouter {
 
-    /// The clock and timers of a router.
-    public interface Scheduler {
-
-        /// Returns the monotonic time in milliseconds.
-        long nowMs();
-
-        /// Runs `task` once after `delayMs`.
-        void schedule(long delayMs, Runnable task);
-
-        /// Returns the scheduler of a running node.
-        static Scheduler of(StreamTimer timers) {
-            return new Scheduler() {
-                @Override
-                public long nowMs() {
-                    return StreamTimer.nowMs();
-                }
-
-                @Override
-                public void schedule(long delayMs, Runnable task) {
-                    var _ = timers.schedule(delayMs, task);
-                }
-            };
-        }
-    }
-
     private final int nodeId;
     private final Function<TopicIdPartition, Leadership> leaders;
+    private final Clock clock;
     private final Scheduler scheduler;
 
     /// The routes without an attempt.
@@ -70,9 +47,13 @@ public final class LeaderRouter {
     /// @param nodeId the id of this node
     /// @param leaders looks up a partition's leader in the latest metadata image
     public LeaderRouter(
-            int nodeId, Function<TopicIdPartition, Leadership> leaders, Scheduler scheduler) {
+            int nodeId,
+            Function<TopicIdPartition, Leadership> leaders,
+            Clock clock,
+            Scheduler scheduler) {
         this.nodeId = nodeId;
         this.leaders = leaders;
+        this.clock = clock;
         this.scheduler = scheduler;
     }
 
@@ -108,7 +89,12 @@ public final class LeaderRouter {
         return new Route(this, caller, target, executor, listener);
     }
 
-    /// Returns the clock against which this router's deadlines are measured, and its timers.
+    /// Returns the clock against which this router's deadlines are measured.
+    public Clock clock() {
+        return clock;
+    }
+
+    /// Returns the scheduler whose delays follow [#clock].
     public Scheduler scheduler() {
         return scheduler;
     }
@@ -119,7 +105,7 @@ public final class LeaderRouter {
     }
 
     long nowMs() {
-        return scheduler.nowMs();
+        return clock.monotonicMs();
     }
 
     /// Returns the partition's leader in the latest metadata image.
@@ -150,7 +136,7 @@ public final class LeaderRouter {
         private synchronized void schedule() {
             if (!isScheduled && !routes.isEmpty()) {
                 isScheduled = true;
-                scheduler.schedule(intervalMs, this::poll);
+                var _ = scheduler.schedule(intervalMs, this::poll);
             }
         }
 

@@ -12,6 +12,7 @@ import dev.weir.replica.ListOffsetsOutcome;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.LogBounds;
 import dev.weir.replica.core.OffsetQuery;
+import dev.weir.time.Scheduler;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -39,7 +40,7 @@ public final class OffsetLookupService {
     }
 
     /// Returns the scheduler for callers that repeat a lookup.
-    public LeaderRouter.Scheduler scheduler() {
+    public Scheduler scheduler() {
         return router.scheduler();
     }
 

@@ -13,8 +13,9 @@ import dev.weir.broker.status.core.GroupReportLimit;
 import dev.weir.broker.status.core.LagTrend;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.broker.status.wire.NodeStatusCodec;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.BrokerState;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
 
@@ -71,7 +72,7 @@ public final class ClusterStatusCollector {
     private final PeerClient peers;
     private final MetadataSource metadata;
     private final OffsetLookupService bounds;
-    private final StreamTimer timers;
+    private final Scheduler timers;
 
     @GuardedBy("this")
     private @Nullable CompletableFuture<ClusterStatus> inFlight;
@@ -105,7 +106,7 @@ public final class ClusterStatusCollector {
             PeerClient peers,
             MetadataSource metadata,
             OffsetLookupService bounds,
-            StreamTimer timers) {
+            Scheduler timers) {
         this.localReporter = localReporter;
         this.peers = peers;
         this.metadata = metadata;
@@ -119,7 +120,7 @@ public final class ClusterStatusCollector {
 
     private RequestContext self() {
         return RequestContext.ofNode(localReporter.nodeId())
-                .withDeadline(StreamTimer.nowMs() + TIMEOUT_MS);
+                .withDeadline(Clock.SYSTEM.monotonicMs() + TIMEOUT_MS);
     }
 
     /// Returns the cached status if it is less than 4.5 seconds old, and otherwise collects a new
@@ -157,7 +158,7 @@ public final class ClusterStatusCollector {
     }
 
     private synchronized CompletableFuture<ClusterStatus> notOlderThan(long ageMs) {
-        long nowMs = StreamTimer.nowMs();
+        long nowMs = Clock.SYSTEM.monotonicMs();
         lastRequestedMs = nowMs;
         if (!isBackgroundActive) {
             isBackgroundActive = true;
@@ -174,7 +175,7 @@ public final class ClusterStatusCollector {
     }
 
     private synchronized void collectInBackground() {
-        isBackgroundActive = StreamTimer.nowMs() - lastRequestedMs < BACKGROUND_DURATION_MS;
+        isBackgroundActive = Clock.SYSTEM.monotonicMs() - lastRequestedMs < BACKGROUND_DURATION_MS;
         if (isBackgroundActive) {
             var _ = timers.schedule(BACKGROUND_INTERVAL_MS, this::collectInBackground);
             var _ = collect();
@@ -304,7 +305,7 @@ public final class ClusterStatusCollector {
     @GuardedBy("this")
     private void store(ClusterStatus clusterStatus) {
         latest = clusterStatus;
-        collectedAtMs = StreamTimer.nowMs();
+        collectedAtMs = Clock.SYSTEM.monotonicMs();
         var next = new HashMap<String, LagTrend>();
         long bytesPerGroup = TRENDS_BYTES / Math.max(1, clusterStatus.groups().size());
         clusterStatus

@@ -18,10 +18,10 @@ import dev.weir.broker.status.core.GroupLag.RecordPosition;
 import dev.weir.broker.status.core.LagTrend;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.broker.status.wire.ListChangesCodec;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.history.MetadataHistory;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.record.MetadataChangeAuthor;
+import dev.weir.time.Clock;
 
 import java.util.List;
 import java.util.Locale;
@@ -187,7 +187,8 @@ public final class ClusterStatusService {
                             + " responded";
             throw new ApiException(ApiError.of(ErrorReason.NO_CONTROLLER, message));
         }
-        var bounded = caller.withTimeout(StreamTimer.nowMs(), ClusterStatusCollector.TIMEOUT_MS);
+        var bounded =
+                caller.withTimeout(Clock.SYSTEM.monotonicMs(), ClusterStatusCollector.TIMEOUT_MS);
         return ListChangesCodec.call(peers, voters.get(index).nodeId(), bounded, query)
                 .exceptionallyCompose(_ -> askVoter(index + 1, query, caller));
     }

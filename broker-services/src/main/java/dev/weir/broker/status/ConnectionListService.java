@@ -12,8 +12,8 @@ import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.status.wire.ListConnectionsCodec;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.image.BrokerState;
+import dev.weir.time.Clock;
 
 import java.util.Comparator;
 import java.util.List;
@@ -83,7 +83,8 @@ public record ConnectionListService(
         if (id == nodeId) {
             return CompletableFuture.completedFuture(listLocal(query));
         }
-        var bounded = caller.withTimeout(StreamTimer.nowMs(), ClusterStatusCollector.TIMEOUT_MS);
+        var bounded =
+                caller.withTimeout(Clock.SYSTEM.monotonicMs(), ClusterStatusCollector.TIMEOUT_MS);
         return ListConnectionsCodec.call(peers, id, bounded, query)
                 .exceptionally(_ -> new Result(List.of(), 0, List.of(id)));
     }

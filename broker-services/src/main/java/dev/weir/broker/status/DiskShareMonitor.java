@@ -9,11 +9,11 @@ import dev.weir.broker.status.core.DiskSharePolicy;
 import dev.weir.broker.status.core.NodeReport;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.TopicNameValidator;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.TopicImage;
 import dev.weir.replica.storage.PartitionRegistry;
+import dev.weir.time.Scheduler;
 
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -60,12 +60,12 @@ public final class DiskShareMonitor {
     }
 
     /// Limits the replicas, and measures the disks until the timers are closed.
-    public void start(DiskSpaceReader reader, StreamTimer timers) {
+    public void start(DiskSpaceReader reader, Scheduler timers) {
         directories.forEach(partitions::setAdmission);
         measure(reader, timers);
     }
 
-    private void measure(DiskSpaceReader reader, StreamTimer timers) {
+    private void measure(DiskSpaceReader reader, Scheduler timers) {
         var admissions = List.copyOf(directories.values());
         var grownBytes = admissions.stream().map(DiskShareAdmission::grownBytes).toList();
         Consumer<List<NodeReport.Directory>> onMeasured =

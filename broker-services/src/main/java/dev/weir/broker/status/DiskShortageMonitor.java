@@ -5,7 +5,7 @@ import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
 import dev.weir.diskspace.DiskSpace;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Scheduler;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -49,11 +49,11 @@ public final class DiskShortageMonitor {
     }
 
     /// Measures the disks now, and then regularly until the timers are closed.
-    public void start(StreamTimer timers) {
+    public void start(Scheduler timers) {
         THREADS.execute(() -> measureAndReschedule(timers));
     }
 
-    private void measureAndReschedule(StreamTimer timers) {
+    private void measureAndReschedule(Scheduler timers) {
         problem = measure();
         try {
             var _ = timers.schedule(INTERVAL_MS, () -> start(timers));

@@ -4,7 +4,7 @@ package dev.weir.broker.status;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.status.core.NodeReport.Directory;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -55,7 +55,7 @@ public final class DiskSpaceReader {
     synchronized long oldestQueryMs() {
         return queries.values().stream()
                 .filter(query -> !query.result.isDone())
-                .mapToLong(query -> StreamTimer.nowMs() - query.startMs)
+                .mapToLong(query -> Clock.SYSTEM.monotonicMs() - query.startMs)
                 .max()
                 .orElse(0);
     }
@@ -65,14 +65,14 @@ public final class DiskSpaceReader {
         if (query == null || query.result.isDone()) {
             query =
                     new Query(
-                            StreamTimer.nowMs(),
+                            Clock.SYSTEM.monotonicMs(),
                             CompletableFuture.supplyAsync(
                                     () -> fileSystem.apply(path),
                                     task -> THREADS.newThread(task).start()));
             queries.put(path, query);
         }
         var unknown = new Directory(path.toString(), 0, 0);
-        long remainingMs = query.startMs + TIMEOUT_MS - StreamTimer.nowMs();
+        long remainingMs = query.startMs + TIMEOUT_MS - Clock.SYSTEM.monotonicMs();
         // An overdue query gets no more dependents: they would accumulate for as long as it hangs.
         return remainingMs <= 0
                 ? CompletableFuture.completedFuture(query.result.getNow(unknown))

@@ -13,10 +13,11 @@ import dev.weir.broker.status.core.NodeDiagnostics.ReplicaFault.Kind;
 import dev.weir.broker.status.core.ReplicaFaultTracker;
 import dev.weir.broker.status.core.ReplicaFaultTracker.Observation;
 import dev.weir.broker.status.core.RequestFailureTracker;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.quorum.QuorumStatus;
 import dev.weir.replica.PartitionStatus;
 import dev.weir.replica.storage.PartitionRegistry;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -75,7 +76,7 @@ public final class NodeSymptomSampler {
             List<FailingRequests> failures) {}
 
     private final Sources sources;
-    private final StreamTimer timers;
+    private final Scheduler timers;
     private volatile Sample latest = new Sample(0, 0, List.of(), List.of());
 
     // Used only by the timer thread.
@@ -84,7 +85,7 @@ public final class NodeSymptomSampler {
     private long awaitedOffset = Long.MIN_VALUE;
     private long awaitedSinceMs;
 
-    public NodeSymptomSampler(Sources sources, StreamTimer timers) {
+    public NodeSymptomSampler(Sources sources, Scheduler timers) {
         this.sources = sources;
         this.timers = timers;
     }
@@ -128,7 +129,7 @@ public final class NodeSymptomSampler {
 
     private void sample() {
         start();
-        long nowMs = StreamTimer.nowMs();
+        long nowMs = Clock.SYSTEM.monotonicMs();
         updateAwaitedOffset(nowMs);
         latest =
                 new Sample(

@@ -5,11 +5,12 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.status.core.NodeDiagnostics.Listener;
 import dev.weir.broker.status.core.NodeDiagnostics.UnreachablePeer;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.BrokerState;
 import dev.weir.metadata.image.BrokersImage;
 import dev.weir.metadata.image.ClusterImage;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +59,7 @@ public final class PeerReachabilityMonitor {
     private final int nodeId;
     private final Supplier<ClusterImage> image;
     private final IntFunction<CompletableFuture<Optional<Long>>> ping;
-    private final StreamTimer timers;
+    private final Scheduler timers;
 
     @GuardedBy("this")
     private final Map<Target, Probe> probes = new HashMap<>();
@@ -72,7 +73,7 @@ public final class PeerReachabilityMonitor {
             int nodeId,
             Supplier<ClusterImage> image,
             IntFunction<CompletableFuture<Optional<Long>>> ping,
-            StreamTimer timers) {
+            Scheduler timers) {
         this.nodeId = nodeId;
         this.image = image;
         this.ping = ping;
@@ -165,7 +166,7 @@ public final class PeerReachabilityMonitor {
     ///
     /// @param attempt completes with the peer's metadata offset, or is empty if it fails
     private void probe(Target target, Supplier<CompletableFuture<Optional<Long>>> attempt) {
-        long startMs = StreamTimer.nowMs();
+        long startMs = Clock.SYSTEM.monotonicMs();
         Probe probe;
         synchronized (this) {
             probe = probes.computeIfAbsent(target, _ -> new Probe());
@@ -188,7 +189,8 @@ public final class PeerReachabilityMonitor {
             probe.dueMs = startMs + PERIOD_MS;
         } else {
             // One failure has no duration: this node may have been paused during the probe.
-            probe.lastFailureMs = probe.firstFailureMs.isEmpty() ? startMs : StreamTimer.nowMs();
+            probe.lastFailureMs =
+                    probe.firstFailureMs.isEmpty() ? startMs : Clock.SYSTEM.monotonicMs();
             probe.firstFailureMs = OptionalLong.of(probe.firstFailureMs.orElse(startMs));
             probe.dueMs = startMs;
         }

@@ -14,7 +14,7 @@ import dev.weir.common.FairShare;
 import dev.weir.common.FairShare.Holding;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
 
@@ -66,7 +66,7 @@ public final class ResourceOwnerMonitor {
     }
 
     /// Samples until the timers are closed.
-    public void start(StreamTimer timers) {
+    public void start(Scheduler timers) {
         var _ =
                 timers.schedule(
                         PERIOD_MS,

@@ -2,7 +2,7 @@
 package dev.weir.broker.status;
 
 import dev.weir.broker.status.core.NodeReport.TrafficSample;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Scheduler;
 
 import java.util.ArrayDeque;
 import java.util.List;
@@ -19,7 +19,7 @@ public final class TrafficSampler {
 
     private final LongSupplier writtenBytes;
     private final LongSupplier readBytes;
-    private final StreamTimer timers;
+    private final Scheduler timers;
     private final ArrayDeque<TrafficSample> samples = new ArrayDeque<>();
     private long lastWritten;
     private long lastRead;
@@ -28,7 +28,7 @@ public final class TrafficSampler {
     ///
     /// @param writtenBytes a counter of all bytes produced by clients
     /// @param readBytes a counter of all bytes fetched by clients
-    public TrafficSampler(LongSupplier writtenBytes, LongSupplier readBytes, StreamTimer timers) {
+    public TrafficSampler(LongSupplier writtenBytes, LongSupplier readBytes, Scheduler timers) {
         this.writtenBytes = writtenBytes;
         this.readBytes = readBytes;
         this.timers = timers;

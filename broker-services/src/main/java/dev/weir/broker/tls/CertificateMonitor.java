@@ -12,6 +12,7 @@ import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
 import dev.weir.client.tls.ReloadingTls;
 import dev.weir.client.tls.TlsException;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -19,7 +20,6 @@ import org.slf4j.LoggerFactory;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -46,7 +46,7 @@ public final class CertificateMonitor implements AutoCloseable {
     private final NodeTls tls;
     private final BrokerConfig config;
     private final NodeProblemRegistry problems;
-    private final InstantSource clock;
+    private final Clock clock;
     private final List<ReloadingTls> directories;
     private final List<CertificateExpiry.Kind> kinds;
     private final ScheduledExecutorService thread =
@@ -64,7 +64,7 @@ public final class CertificateMonitor implements AutoCloseable {
     private record Reminder(NodeProblem problem, Instant loggedAt) {}
 
     CertificateMonitor(
-            NodeTls tls, BrokerConfig config, NodeProblemRegistry problems, InstantSource clock) {
+            NodeTls tls, BrokerConfig config, NodeProblemRegistry problems, Clock clock) {
         this.tls = tls;
         this.config = config;
         this.problems = problems;
@@ -84,7 +84,7 @@ public final class CertificateMonitor implements AutoCloseable {
     /// Logs the certificates, registers their metrics, and starts checking.
     public static CertificateMonitor start(
             NodeTls tls, BrokerConfig config, NodeMetrics metrics, NodeProblemRegistry problems) {
-        var monitor = new CertificateMonitor(tls, config, problems, InstantSource.system());
+        var monitor = new CertificateMonitor(tls, config, problems, Clock.SYSTEM);
         metrics.gauge(NodeMetric.TLS_RELOAD_FAILING, () -> monitor.failure == null ? 0 : 1);
         for (var kind : monitor.kinds) {
             metrics.gauge(
@@ -133,7 +133,7 @@ public final class CertificateMonitor implements AutoCloseable {
     }
 
     private void onReloadFailed(String message) {
-        var now = clock.instant();
+        var now = Instant.ofEpochMilli(clock.wallMs());
         var previous = failure;
         if (previous == null || !previous.message().equals(message)) {
             LOG.warn("Keeping the previous TLS certificates: {}", message);
@@ -178,7 +178,7 @@ public final class CertificateMonitor implements AutoCloseable {
     }
 
     private void checkExpiry() {
-        var now = clock.instant();
+        var now = Instant.ofEpochMilli(clock.wallMs());
         var warning = Duration.ofMillis(config.get(BrokerConfigKey.TLS_EXPIRY_WARNING_MS));
         var expiries =
                 kinds.stream()

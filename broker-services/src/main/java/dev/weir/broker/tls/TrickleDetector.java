@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.tls;
 
+import dev.weir.time.Clock;
+
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
 /// Detects a peer that occupies a connection by sending something a few bytes at a time. A slow
 /// network does not match, because it still delivers full TCP segments, and neither does a peer
@@ -16,16 +17,16 @@ public final class TrickleDetector {
     private static final int MIN_PIECES = 8;
     private static final long MIN_DURATION_NS = TimeUnit.SECONDS.toNanos(10);
 
-    private final LongSupplier nowNs;
+    private final Clock clock;
     private int pieces;
     private long firstPieceNs;
 
     public TrickleDetector() {
-        this(System::nanoTime);
+        this(Clock.SYSTEM);
     }
 
-    TrickleDetector(LongSupplier nowNs) {
-        this.nowNs = nowNs;
+    TrickleDetector(Clock clock) {
+        this.clock = clock;
     }
 
     /// Records bytes that left the current unit, such as a frame or a message, incomplete.
@@ -36,7 +37,7 @@ public final class TrickleDetector {
             pieces = 0;
             return false;
         }
-        long now = nowNs.getAsLong();
+        long now = clock.monotonicNs();
         if (pieces == 0) {
             firstPieceNs = now;
         }

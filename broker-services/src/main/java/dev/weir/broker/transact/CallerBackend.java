@@ -7,7 +7,6 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.group.TransactionalOffsetCommit;
 import dev.weir.broker.produce.ProduceBatchListener;
 import dev.weir.broker.produce.ProduceSession;
-import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.security.Authorizer.Operation;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
@@ -16,6 +15,8 @@ import dev.weir.broker.transaction.core.TransactionResult;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
@@ -147,7 +148,12 @@ final class CallerBackend implements TransactionBackend {
     }
 
     @Override
-    public LeaderRouter.Scheduler scheduler() {
+    public Clock clock() {
+        return services.clock();
+    }
+
+    @Override
+    public Scheduler scheduler() {
         return services.scheduler();
     }
 

@@ -6,8 +6,8 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.limits.ParsedRequestLimits;
-import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +38,7 @@ public final class ResultCommitter {
 
     private final TransactionSession session;
     private final SessionLimiter limiter;
-    private final LeaderRouter.Scheduler clock;
+    private final Clock clock;
     private final String transactionalId;
 
     @GuardedBy("this")
@@ -56,7 +56,7 @@ public final class ResultCommitter {
     ResultCommitter(TransactionBackend backend, SessionLimiter limiter, String transactionalId) {
         this.session = new TransactionSession(backend, limiter, new SessionListener());
         this.limiter = limiter;
-        this.clock = backend.scheduler();
+        this.clock = backend.clock();
         this.transactionalId = transactionalId;
     }
 
@@ -112,7 +112,7 @@ public final class ResultCommitter {
                 return CompletableFuture.failedFuture(new ApiException(failure));
             }
             inFlight = committed;
-            long nowMs = clock.nowMs();
+            long nowMs = clock.monotonicMs();
             if (lastUsedMs.isEmpty()) {
                 requests.add(new SessionRequest.Start(transactionalId, 0, Optional.empty()));
             } else if (nowMs - lastUsedMs.getAsLong() >= RESTART_AFTER_MS) {

@@ -6,7 +6,8 @@ import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.Failures;
 import dev.weir.broker.limits.ApiLimits;
-import dev.weir.broker.routing.LeaderRouter;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import java.time.Duration;
 import java.util.Objects;
@@ -21,7 +22,8 @@ final class RetryingCall<T> {
 
     private static final Duration MIN_DELAY = Duration.ofMillis(20);
 
-    private final LeaderRouter.Scheduler scheduler;
+    private final Clock clock;
+    private final Scheduler scheduler;
     private final BooleanSupplier isCancelled;
     private final Predicate<ApiError> mayRetry;
     private final LongFunction<CompletableFuture<T>> attempt;
@@ -29,15 +31,17 @@ final class RetryingCall<T> {
     private final CompletableFuture<T> result = new CompletableFuture<>();
 
     private RetryingCall(
-            LeaderRouter.Scheduler scheduler,
+            Clock clock,
+            Scheduler scheduler,
             BooleanSupplier isCancelled,
             Predicate<ApiError> mayRetry,
             LongFunction<CompletableFuture<T>> attempt) {
+        this.clock = clock;
         this.scheduler = scheduler;
         this.mayRetry = mayRetry;
         this.isCancelled = isCancelled;
         this.attempt = attempt;
-        this.deadlineMs = scheduler.nowMs() + ApiLimits.ACK_TIMEOUT_MS;
+        this.deadlineMs = clock.monotonicMs() + ApiLimits.ACK_TIMEOUT_MS;
     }
 
     /// Starts the first attempt.
@@ -46,19 +50,21 @@ final class RetryingCall<T> {
     /// @param attempt takes the deadline in monotonic milliseconds
     /// @return fails with the [ApiException] of the last attempt
     static <T> CompletableFuture<T> start(
-            LeaderRouter.Scheduler scheduler,
+            Clock clock,
+            Scheduler scheduler,
             BooleanSupplier isCancelled,
             LongFunction<CompletableFuture<T>> attempt) {
-        return start(scheduler, isCancelled, RetryingCall::isRetriable, attempt);
+        return start(clock, scheduler, isCancelled, RetryingCall::isRetriable, attempt);
     }
 
     /// Starts a call that is repeated only after the errors that match `mayRetry`.
     static <T> CompletableFuture<T> start(
-            LeaderRouter.Scheduler scheduler,
+            Clock clock,
+            Scheduler scheduler,
             BooleanSupplier isCancelled,
             Predicate<ApiError> mayRetry,
             LongFunction<CompletableFuture<T>> attempt) {
-        var call = new RetryingCall<>(scheduler, isCancelled, mayRetry, attempt);
+        var call = new RetryingCall<>(clock, scheduler, isCancelled, mayRetry, attempt);
         call.run();
         return call.result;
     }
@@ -91,19 +97,20 @@ final class RetryingCall<T> {
         var error = Failures.toError("the transaction", failure);
         long delayMs = Objects.requireNonNullElse(error.retryDelay(), MIN_DELAY).toMillis();
         if (!mayRetry.test(error)
-                || scheduler.nowMs() + delayMs >= deadlineMs
+                || clock.monotonicMs() + delayMs >= deadlineMs
                 || isCancelled.getAsBoolean()) {
             result.completeExceptionally(new ApiException(error));
             return;
         }
-        scheduler.schedule(
-                delayMs,
-                () -> {
-                    if (isCancelled.getAsBoolean()) {
-                        result.completeExceptionally(new ApiException(error));
-                    } else {
-                        run();
-                    }
-                });
+        var _ =
+                scheduler.schedule(
+                        delayMs,
+                        () -> {
+                            if (isCancelled.getAsBoolean()) {
+                                result.completeExceptionally(new ApiException(error));
+                            } else {
+                                run();
+                            }
+                        });
     }
 }

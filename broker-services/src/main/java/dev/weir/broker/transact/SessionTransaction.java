@@ -66,6 +66,7 @@ final class SessionTransaction {
                 offsets.thenCompose(
                                 _ ->
                                         RetryingCall.start(
+                                                backend.clock(),
                                                 backend.scheduler(),
                                                 () -> isCancelled,
                                                 _ ->

@@ -5,13 +5,14 @@ import dev.weir.broker.group.GroupOffsetService;
 import dev.weir.broker.limits.RequestResources;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.ProduceService;
-import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.security.AccessControl;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.broker.security.core.TransactionalIds;
 import dev.weir.broker.transaction.TransactionService;
 import dev.weir.metadata.security.QuotaKey;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -31,7 +32,8 @@ public record TransactService(
         ToIntFunction<ResolvedTopic> maxBatchBytes,
         int maxTimeoutMs,
         Executor workers,
-        LeaderRouter.Scheduler scheduler) {
+        Clock clock,
+        Scheduler scheduler) {
 
     /// A stream is not read while it holds the produce budget divided by this.
     private static final int STREAM_BUDGET_DIVISOR = 4;

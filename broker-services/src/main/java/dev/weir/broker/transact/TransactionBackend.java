@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transact;
 
-import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.broker.transaction.core.TransactionResult;
 import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -64,7 +65,9 @@ interface TransactionBackend extends AutoCloseable {
     /// Returns the threads that encode records. It never rejects a task.
     Executor encoders();
 
-    LeaderRouter.Scheduler scheduler();
+    Clock clock();
+
+    Scheduler scheduler();
 
     /// Fails the appends that are being forwarded. [#abandon] remains valid.
     @Override

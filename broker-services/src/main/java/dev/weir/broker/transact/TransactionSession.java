@@ -373,7 +373,12 @@ public final class TransactionSession {
                     advance();
                 };
         var _ =
-                RetryingCall.start(backend.scheduler(), () -> isClosing, mayRetry, _ -> call.get())
+                RetryingCall.start(
+                                backend.clock(),
+                                backend.scheduler(),
+                                () -> isClosing,
+                                mayRetry,
+                                _ -> call.get())
                         .whenComplete(
                                 (value, failure) ->
                                         executor.run(() -> onResult.accept(value, failure)));
@@ -402,6 +407,7 @@ public final class TransactionSession {
             // If this fails, the transaction's timeout ends it.
             var _ =
                     RetryingCall.start(
+                            backend.clock(),
                             backend.scheduler(),
                             () -> false,
                             _ -> backend.abandon(current.transactionalId(), current.producer()));

@@ -229,6 +229,7 @@ final class TransactionWriter {
         queue.nextSequence = (queue.nextSequence + recordCount) & Integer.MAX_VALUE;
         var _ =
                 RetryingCall.start(
+                                backend.clock(),
                                 backend.scheduler(),
                                 stored::isDone,
                                 deadlineMs ->

@@ -26,11 +26,11 @@ import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.common.ResourceOwner;
 import dev.weir.log.LogSlice;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.core.IsolationLevel;
 import dev.weir.replica.core.OffsetQuery;
+import dev.weir.time.Clock;
 
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
@@ -301,7 +301,9 @@ class ForwardedFetchTest {
     @Test
     void leavesExpiryOfDeadlineToTransport() {
         stream.onTransportClosed();
-        stream = node.service.openStream(TestCallers.client("anna", StreamTimer.nowMs()), reader);
+        stream =
+                node.service.openStream(
+                        TestCallers.client("anna", Clock.SYSTEM.monotonicMs()), reader);
         stream.start();
         node.leadership = new Leadership.NoLeader(0);
 

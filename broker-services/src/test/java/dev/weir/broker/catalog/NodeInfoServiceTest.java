@@ -10,13 +10,13 @@ import dev.weir.broker.catalog.wire.MetadataPeers;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.Authorizer;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.Endpoint;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.BrokerRegistered;
 import dev.weir.metadata.record.BrokerRegistration;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.replica.clock.ClockMonitor;
+import dev.weir.time.Clock;
 
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
@@ -41,7 +41,8 @@ class NodeInfoServiceTest {
 
     @Test
     void peerClockSkewOfOneMonthSuspendsExpiry() throws Exception {
-        var clock = new ClockMonitor(OptionalLong.empty(), () -> WALL_MS, StreamTimer::nowMs);
+        var clock =
+                new ClockMonitor(OptionalLong.empty(), Clock.of(System::nanoTime, () -> WALL_MS));
         assertThat(clock.mayExpire()).isTrue();
 
         queryPeer(clock, WALL_MS + MONTH_MS);

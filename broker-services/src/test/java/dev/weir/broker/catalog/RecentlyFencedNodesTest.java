@@ -9,6 +9,7 @@ import dev.weir.metadata.record.BrokerFenced;
 import dev.weir.metadata.record.BrokerShutdownStarted;
 import dev.weir.metadata.record.BrokerUnfenced;
 import dev.weir.metadata.record.MetadataRecord;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
 
@@ -19,7 +20,8 @@ class RecentlyFencedNodesTest {
 
     private long nowMs;
     private ClusterImage image = ClusterImage.EMPTY;
-    private final RecentlyFencedNodes recentlyFenced = new RecentlyFencedNodes(() -> nowMs);
+    private final RecentlyFencedNodes recentlyFenced =
+            new RecentlyFencedNodes(Clock.of(() -> nowMs * 1_000_000, () -> 0));
 
     @Test
     void containsAFailedNodeWithoutAGapUntilTheRetentionEnds() {

@@ -10,6 +10,7 @@ import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.routing.LeaderRouter;
+import dev.weir.broker.routing.ManualScheduler;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.metadata.controller.ControllerGateway;
 import dev.weir.metadata.controller.core.CommandOutcome;
@@ -48,8 +49,8 @@ class CoordinatorRouterTest {
                                     case "image" -> ClusterImage.EMPTY;
                                     default -> completedFuture(ClusterImage.EMPTY);
                                 });
-        var timers = stub(LeaderRouter.Scheduler.class, (_, _, _) -> 0L);
-        var leaders = new LeaderRouter(1, _ -> new Leadership.Deleted(), timers);
+        var timers = new ManualScheduler();
+        var leaders = new LeaderRouter(1, _ -> new Leadership.Deleted(), timers, timers);
         var router =
                 new CoordinatorRouter(new CoordinatorTopic("__t", 1, Map.of()), metadata, leaders);
 

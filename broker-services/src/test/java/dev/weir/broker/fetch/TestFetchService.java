@@ -20,6 +20,7 @@ import dev.weir.metadata.record.PartitionCreated;
 import dev.weir.metadata.record.PartitionState;
 import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.storage.PartitionRegistry;
+import dev.weir.time.Clock;
 
 import java.util.List;
 import java.util.UUID;
@@ -50,7 +51,7 @@ public final class TestFetchService implements AutoCloseable {
                 new FetchService(
                         new RequestPartitionResolver(SELF, () -> image, partitions, access),
                         access,
-                        new LeaderRouter(SELF, _ -> leadership, LeaderRouter.Scheduler.of(timers)),
+                        new LeaderRouter(SELF, _ -> leadership, Clock.SYSTEM, timers),
                         new PeerClient(peers),
                         new PartitionCountNotifier(() -> image, Runnable::run),
                         resources,

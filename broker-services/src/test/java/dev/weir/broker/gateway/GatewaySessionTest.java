@@ -9,6 +9,7 @@ import dev.weir.broker.routing.ManualScheduler;
 import dev.weir.broker.routing.core.Leadership;
 import dev.weir.broker.security.TestCallers;
 import dev.weir.metadata.common.Endpoint;
+import dev.weir.time.Clock;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.Unpooled;
@@ -38,7 +39,11 @@ class GatewaySessionTest {
     private final ServerSocket node = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
     private final GatewaySession session =
             new GatewaySession(
-                    new LeaderRouter(1, _ -> new Leadership.Deleted(), new ManualScheduler()),
+                    new LeaderRouter(
+                            1,
+                            _ -> new Leadership.Deleted(),
+                            Clock.of(() -> 0, () -> 0),
+                            new ManualScheduler()),
                     TestCallers.ANONYMOUS,
                     loop,
                     nodeId ->

@@ -5,6 +5,8 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.time.Clock;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayDeque;
@@ -22,6 +24,7 @@ class StallMonitorTest {
     private final ArrayDeque<Runnable> pool = new ArrayDeque<>();
     private final ArrayDeque<Runnable> loop = new ArrayDeque<>();
     private final AtomicLong nowMs = new AtomicLong(1_000);
+    private final Clock clock = Clock.of(() -> nowMs.get() * 1_000_000, () -> 0);
     private final AtomicLong flushMs = new AtomicLong();
     private final AtomicLong cpuTime = new AtomicLong();
     private final StallMonitor monitor =
@@ -29,7 +32,7 @@ class StallMonitorTest {
                     List.of(Runnable::run, loop::add),
                     List.of(Runnable::run, pool::add),
                     flushMs::get,
-                    nowMs::get,
+                    clock,
                     _ -> cpuTime.get());
 
     @Test
@@ -116,7 +119,7 @@ class StallMonitorTest {
     void poolIsProbedOnlyWhileItHasWork() {
         var release = new CompletableFuture<Boolean>();
         try (var threads = (ThreadPoolExecutor) Executors.newFixedThreadPool(1)) {
-            var workers = new StallMonitor(List.of(), List.of(threads), flushMs::get, nowMs::get);
+            var workers = new StallMonitor(List.of(), List.of(threads), flushMs::get, clock);
             for (int beat = 0; beat < 3; beat++) {
                 workers.oldestWorkMs();
                 await("the pool is idle")
@@ -156,7 +159,7 @@ class StallMonitorTest {
                                     throw new RejectedExecutionException();
                                 }),
                         flushMs::get,
-                        nowMs::get);
+                        clock);
         closing.oldestWorkMs();
         nowMs.addAndGet(5_000);
 

@@ -6,7 +6,7 @@ import static dev.weir.common.ResourceOwner.SYSTEM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.ResourceOwner;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
 
@@ -54,7 +54,7 @@ class FetchMemoryLimiterTest {
     void revokesNothingWhileNoReaderWaits() {
         holding(100 * MB, "holder");
 
-        memory.revokeOverdue(StreamTimer.nowMs() + 3_600_000);
+        memory.revokeOverdue(Clock.SYSTEM.monotonicMs() + 3_600_000);
 
         assertThat(events).isEmpty();
     }
@@ -65,10 +65,10 @@ class FetchMemoryLimiterTest {
         holding(80 * MB, "large");
         memory.lease(SYSTEM).await(MB, () -> {});
 
-        memory.revokeOverdue(StreamTimer.nowMs() + 10_000);
+        memory.revokeOverdue(Clock.SYSTEM.monotonicMs() + 10_000);
         assertThat(events).isEmpty();
 
-        memory.revokeOverdue(StreamTimer.nowMs() + 30_000);
+        memory.revokeOverdue(Clock.SYSTEM.monotonicMs() + 30_000);
         assertThat(events).containsExactly("small revoked");
     }
 
@@ -77,7 +77,7 @@ class FetchMemoryLimiterTest {
         memory.lease(SYSTEM, () -> events.add("revoked")).await(100 * MB, () -> {});
         memory.lease(SYSTEM).await(MB, () -> events.add("reserved"));
 
-        memory.revokeOverdue(StreamTimer.nowMs() + 6_000);
+        memory.revokeOverdue(Clock.SYSTEM.monotonicMs() + 6_000);
 
         assertThat(events).containsExactly("reserved");
         assertThat(memory.usedBytes()).isEqualTo(MB);
@@ -92,7 +92,7 @@ class FetchMemoryLimiterTest {
         memory.lease(large).await(20 * MB, () -> {});
 
         assertThat(slow.tryAdd(MB)).as("while the large owner waits").isTrue();
-        memory.revokeOverdue(StreamTimer.nowMs() + 3_600_000);
+        memory.revokeOverdue(Clock.SYSTEM.monotonicMs() + 3_600_000);
 
         assertThat(events).containsExactly("large revoked");
     }

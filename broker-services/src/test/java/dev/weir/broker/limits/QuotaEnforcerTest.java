@@ -17,6 +17,7 @@ import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.metadata.security.QuotaEntity;
 import dev.weir.metadata.security.QuotaKey;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -47,7 +49,11 @@ class QuotaEnforcerTest {
     private long nowMs;
     private long sequence;
     private final QuotaEnforcer quotas =
-            new QuotaEnforcer(this::schedule, () -> nowMs, streams, RequestMeters.NONE);
+            new QuotaEnforcer(
+                    this::schedule,
+                    Clock.of(() -> nowMs * 1_000_000, () -> 0),
+                    streams,
+                    RequestMeters.NONE);
 
     @Test
     void appliesMostSpecificEntityInKafkasOrder() {
@@ -292,9 +298,9 @@ class QuotaEnforcerTest {
         return RequestContext.ofConnection(principal, "test", null, RequestContext.Source.CLIENT);
     }
 
-    private Future<?> schedule(long delayMs, Runnable task) {
+    private Future<?> schedule(long delay, TimeUnit unit, Runnable task) {
         var future = new FutureTask<>(task, true);
-        timers.add(new Timer(nowMs + delayMs, sequence++, future));
+        timers.add(new Timer(nowMs + unit.toMillis(delay), sequence++, future));
         return future;
     }
 

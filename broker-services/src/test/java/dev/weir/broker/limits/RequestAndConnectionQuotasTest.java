@@ -11,6 +11,7 @@ import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.metadata.security.QuotaEntity;
 import dev.weir.metadata.security.QuotaKey;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
 
@@ -32,8 +33,8 @@ class RequestAndConnectionQuotasTest {
     private long nowMs;
     private final QuotaEnforcer enforcer =
             new QuotaEnforcer(
-                    (_, _) -> new CompletableFuture<>(),
-                    () -> nowMs,
+                    (_, _, _) -> new CompletableFuture<>(),
+                    Clock.of(() -> nowMs * 1_000_000, () -> 0),
                     new OpenStreamRegistry(),
                     RequestMeters.NONE);
 

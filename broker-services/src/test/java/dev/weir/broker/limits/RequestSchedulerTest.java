@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.common.ResourceOwner;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
 
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /// Tests the order in which [RequestScheduler] admits requests, with a manual clock and timer.
 class RequestSchedulerTest {
@@ -26,12 +28,13 @@ class RequestSchedulerTest {
     private long queueAgeMs;
     private final RequestScheduler scheduler =
             new RequestScheduler(
-                    (task, delayNs) -> {
+                    (delay, unit, task) -> {
                         timers.add(task);
-                        pausesMs.add(delayNs / 1_000_000);
+                        pausesMs.add(unit.toMillis(delay));
+                        return new CompletableFuture<>();
                     },
                     () -> queueAgeMs,
-                    () -> nowNs,
+                    Clock.of(() -> nowNs, () -> 0),
                     () -> {
                         cpuClockReads++;
                         return nowNs - pausedNs;

@@ -6,6 +6,7 @@ import static dev.weir.common.ResourceOwner.SYSTEM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.common.ResourceOwner;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
 
@@ -16,7 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 class ResponseMemoryLimiterTest {
 
     private final AtomicLong nowMs = new AtomicLong();
-    private final ResponseMemoryLimiter memory = new ResponseMemoryLimiter(1_000_000, nowMs::get);
+    private final ResponseMemoryLimiter memory =
+            new ResponseMemoryLimiter(1_000_000, Clock.of(() -> nowMs.get() * 1_000_000, () -> 0));
 
     @Test
     void rejectsPartAboveLimitAndReleasesEarlierParts() {

@@ -2,7 +2,7 @@
 package dev.weir.broker.limits;
 
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 /// Creates [RequestResources] for tests that assemble services without a node.
 public final class TestResources {
@@ -30,6 +30,6 @@ public final class TestResources {
                 new MemoryBudget(BYTES),
                 new MemoryBudget(BYTES),
                 new FetchMemoryLimiter(BYTES),
-                new ResponseMemoryLimiter(BYTES, StreamTimer::nowMs));
+                new ResponseMemoryLimiter(BYTES, Clock.SYSTEM));
     }
 }

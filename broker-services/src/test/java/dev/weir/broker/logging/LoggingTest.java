@@ -16,6 +16,7 @@ import com.google.gson.JsonParser;
 
 import dev.weir.broker.config.LoggingFormat;
 import dev.weir.broker.config.LoggingLevel;
+import dev.weir.time.Clock;
 
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -125,7 +126,7 @@ class LoggingTest {
     @Test
     void rateLimitsRepeatedWarnings() {
         var nowNs = new AtomicLong();
-        var repeats = new LogRateLimiter(nowNs::get);
+        var repeats = new LogRateLimiter(Clock.of(nowNs::get, () -> 0));
         Logging.start(LoggingLevel.INFO, Map.of(), LoggingFormat.TEXT, repeats, out);
         var log = LoggerFactory.getLogger("dev.weir.x");
 

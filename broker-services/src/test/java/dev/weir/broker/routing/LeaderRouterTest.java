@@ -41,7 +41,7 @@ class LeaderRouterTest {
     private final ManualScheduler clock = new ManualScheduler();
     private final List<Sent> sent = new ArrayList<>();
     private Leadership leadership = new Leadership.Leader(1, 4);
-    private final LeaderRouter router = new LeaderRouter(SELF, _ -> leadership, clock);
+    private final LeaderRouter router = new LeaderRouter(SELF, _ -> leadership, clock, clock);
 
     private CompletableFuture<String> call(Retry retry) {
         return call(TestCallers.ANONYMOUS, retry);

@@ -3,6 +3,8 @@ package dev.weir.broker.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.time.Clock;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.concurrent.TimeUnit;
@@ -10,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 class TrickleDetectorTest {
     private long nowMs;
     private final TrickleDetector detector =
-            new TrickleDetector(() -> TimeUnit.MILLISECONDS.toNanos(nowMs));
+            new TrickleDetector(Clock.of(() -> TimeUnit.MILLISECONDS.toNanos(nowMs), () -> 0));
 
     /// Returns the number of the first piece that is detected, or -1.
     private int feed(int pieces, int bytes, long intervalMs) {

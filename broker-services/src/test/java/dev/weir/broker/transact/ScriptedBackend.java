@@ -9,7 +9,6 @@ import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.broker.routing.LeaderRouter;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.RequestedTopic;
@@ -20,6 +19,8 @@ import dev.weir.record.Compression;
 import dev.weir.record.RecordBatch;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionalProducerIds;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -29,11 +30,13 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /// Records the calls of a session as text, and completes them when the test says so. Everything
 /// runs on the test's thread.
-final class ScriptedBackend implements TransactionBackend, LeaderRouter.Scheduler {
+final class ScriptedBackend implements TransactionBackend, Scheduler {
 
     static final long PRODUCER_ID = TransactionalProducerIds.of(0, 1);
     static final int MAX_BATCH_BYTES = 1_000;
@@ -203,18 +206,20 @@ final class ScriptedBackend implements TransactionBackend, LeaderRouter.Schedule
     }
 
     @Override
-    public LeaderRouter.Scheduler scheduler() {
+    public Clock clock() {
+        return Clock.of(() -> nowMs * 1_000_000, () -> 0);
+    }
+
+    @Override
+    public Scheduler scheduler() {
         return this;
     }
 
     @Override
-    public long nowMs() {
-        return nowMs;
-    }
-
-    @Override
-    public void schedule(long delayMs, Runnable task) {
+    public Future<?> schedule(long delay, TimeUnit unit, Runnable task) {
         timers.add(task);
+        // The code under test cancels no tasks.
+        return new CompletableFuture<>();
     }
 
     @Override

@@ -14,6 +14,7 @@ import dev.weir.client.Transaction;
 import dev.weir.client.WeirClient;
 import dev.weir.log.WellCompressedBatch;
 import dev.weir.replica.Clocks;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,7 +61,10 @@ class CompactionBacklogTest {
             throws Exception {
         var skippedNs = new AtomicLong();
         var clocks =
-                new Clocks(() -> System.nanoTime() + skippedNs.get(), System::currentTimeMillis);
+                new Clocks(
+                        Clock.of(
+                                () -> System.nanoTime() + skippedNs.get(),
+                                System::currentTimeMillis));
         try (var node = TestCluster.builder(directory).storageClocks(clocks).startSingleNode();
                 var client = WeirClient.connect(node.address());
                 var transactions = client.transactions("writer")) {

@@ -44,6 +44,7 @@ import dev.weir.metadata.record.TopicCreated;
 import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.FlushActivity;
 import dev.weir.testkit.Await;
+import dev.weir.time.Clock;
 
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
@@ -153,7 +154,7 @@ class UnreachableLeaderTest {
         var resolver =
                 new RequestPartitionResolver(
                         SELF, source::image, new EmptyPartitionRegistry(), access);
-        var router = new LeaderRouter(SELF, resolver::leader, LeaderRouter.Scheduler.of(timers));
+        var router = new LeaderRouter(SELF, resolver::leader, Clock.SYSTEM, timers);
         var peers = new PeerClient(PeerChannels.NONE);
         return new ExplainService(
                 resolver,

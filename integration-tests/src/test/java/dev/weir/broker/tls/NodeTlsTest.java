@@ -15,6 +15,7 @@ import dev.weir.broker.problem.core.NodeProblem;
 import dev.weir.broker.problem.core.Severity;
 import dev.weir.broker.security.Principal;
 import dev.weir.client.tls.TlsException;
+import dev.weir.time.Clock;
 
 import io.netty.pkitesting.CertificateBuilder;
 
@@ -198,7 +199,11 @@ class NodeTlsTest {
     }
 
     private CertificateMonitor monitor(BrokerConfig config) {
-        return new CertificateMonitor(NodeTls.load(config), config, problems, () -> now);
+        return new CertificateMonitor(
+                NodeTls.load(config),
+                config,
+                problems,
+                Clock.of(() -> 0, () -> now.toEpochMilli()));
     }
 
     private void assertRefused(String... parts) {

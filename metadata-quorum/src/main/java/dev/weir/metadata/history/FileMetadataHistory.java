@@ -10,6 +10,7 @@ import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.MetadataHistoryEntry;
 import dev.weir.metadata.record.MetadataBatch;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +24,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 
 /// Stores the history of the cluster metadata on disk as a sequence of segments, each holding a
 /// metadata image and the batches applied after it.
@@ -46,7 +46,7 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
 
     private final Path directory;
     private final HistoryRetention limits;
-    private final LongSupplier wallClockMs;
+    private final Clock clock;
 
     /// The segments, oldest first. Never empty after [#open].
     private final Deque<HistorySegment> segments = new ArrayDeque<>();
@@ -57,18 +57,17 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
     /// Describes the newest corrupt file that caused older history to be discarded, if any.
     private @Nullable String corruption;
 
-    private FileMetadataHistory(Path directory, HistoryRetention limits, LongSupplier wallClockMs) {
+    private FileMetadataHistory(Path directory, HistoryRetention limits, Clock clock) {
         this.directory = directory;
         this.limits = limits;
-        this.wallClockMs = wallClockMs;
+        this.clock = clock;
     }
 
     /// Opens or creates the history, and truncates any incomplete write left by a crash.
     ///
-    /// @param wallClockMs the wall-clock time in milliseconds, for timestamps and retention
-    public static FileMetadataHistory open(
-            Path directory, HistoryRetention limits, LongSupplier wallClockMs) {
-        var history = new FileMetadataHistory(directory, limits, wallClockMs);
+    /// @param clock provides the wall-clock time for timestamps and retention
+    public static FileMetadataHistory open(Path directory, HistoryRetention limits, Clock clock) {
+        var history = new FileMetadataHistory(directory, limits, clock);
         synchronized (history) {
             history.load();
         }
@@ -161,7 +160,7 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
         if (index <= latestOffset) {
             return;
         }
-        var nowMs = wallClockMs.getAsLong();
+        var nowMs = clock.wallMs();
         activeFile().append(index, term, nowMs, batch);
         latestOffset = index;
         long imageBytes = after.topics().partitionCount() * IMAGE_BYTES_PER_PARTITION;
@@ -180,7 +179,7 @@ public final class FileMetadataHistory implements MetadataHistory, AutoCloseable
     }
 
     private void startSegment(ClusterImage image) {
-        var segment = new HistorySegment(directory, image.offset(), wallClockMs.getAsLong());
+        var segment = new HistorySegment(directory, image.offset(), clock.wallMs());
         HistoryImageFile.write(segment.imageFile(), segment.createdMs(), image);
         HistoryDeltaFile deltas;
         try {

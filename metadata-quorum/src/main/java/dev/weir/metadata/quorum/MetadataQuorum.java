@@ -26,6 +26,7 @@ import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImagePublisher;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.metadata.watch.ImageWatch;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,9 +77,7 @@ public final class MetadataQuorum implements AutoCloseable {
         var limits =
                 new HistoryRetention(
                         tuning.history().retentionMs(), tuning.history().retentionBytes());
-        history =
-                FileMetadataHistory.open(
-                        directory.historyPath(), limits, System::currentTimeMillis);
+        history = FileMetadataHistory.open(directory.historyPath(), limits, Clock.SYSTEM);
         history.corruption()
                 .ifPresent(
                         corruption ->

@@ -11,6 +11,7 @@ import dev.weir.metadata.image.ApplyResult;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ImageSnapshotCodec;
 import dev.weir.metadata.quorum.peer.core.RaftLogPosition;
+import dev.weir.time.Clock;
 
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
@@ -131,8 +132,7 @@ final class StoppedVoterLog {
             return;
         }
         var unlimited = new HistoryRetention(Long.MAX_VALUE, Long.MAX_VALUE);
-        try (var history =
-                FileMetadataHistory.open(directory, unlimited, System::currentTimeMillis)) {
+        try (var history = FileMetadataHistory.open(directory, unlimited, Clock.SYSTEM)) {
             for (var change : history.changes(Long.MAX_VALUE, 1, Optional::of)) {
                 lastChangeTime = Optional.of(Instant.ofEpochMilli(change.timeMs()));
                 if (change.offset() > last.index()) {

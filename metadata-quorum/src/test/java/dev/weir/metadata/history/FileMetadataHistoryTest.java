@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.metadata.QuorumException;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -267,7 +268,7 @@ class FileMetadataHistoryTest {
     }
 
     private void open(HistoryRetention limits) {
-        history = FileMetadataHistory.open(directory, limits, () -> wallMs);
+        history = FileMetadataHistory.open(directory, limits, Clock.of(() -> 0, () -> wallMs));
     }
 
     private void reopen(HistoryRetention limits) {

@@ -5,13 +5,13 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.replica.clock.core.ClockAnomaly;
 import dev.weir.replica.clock.core.ClockAnomalyDetector;
+import dev.weir.time.Clock;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.LongSupplier;
 
 /// Monitors the node's wall clock and suspends time-based deletion while the clock appears to be
 /// wrong. All code that deletes data by age must check [#mayExpire] first. Logs once when deletion
@@ -22,8 +22,7 @@ public final class ClockMonitor {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClockMonitor.class);
 
-    private final LongSupplier wallMs;
-    private final LongSupplier monotonicMs;
+    private final Clock clock;
 
     @GuardedBy("this")
     private final ClockAnomalyDetector detector;
@@ -33,10 +32,9 @@ public final class ClockMonitor {
 
     /// @param lastWallMs the last trusted wall-clock time before this start of the node; empty if
     ///   there is none
-    public ClockMonitor(OptionalLong lastWallMs, LongSupplier wallMs, LongSupplier monotonicMs) {
-        this.wallMs = wallMs;
-        this.monotonicMs = monotonicMs;
-        this.detector = new ClockAnomalyDetector(lastWallMs, monotonicMs.getAsLong());
+    public ClockMonitor(OptionalLong lastWallMs, Clock clock) {
+        this.clock = clock;
+        this.detector = new ClockAnomalyDetector(lastWallMs, clock.monotonicMs());
     }
 
     /// Returns whether data may now be deleted by age, according to this node's wall clock.
@@ -46,7 +44,7 @@ public final class ClockMonitor {
 
     /// Checks the clock and returns why time-based deletion is suspended, or empty if it is not.
     public synchronized Optional<ClockAnomaly> anomaly() {
-        var current = detector.check(wallMs.getAsLong(), monotonicMs.getAsLong());
+        var current = detector.check(clock.wallMs(), clock.monotonicMs());
         if (current.isPresent() && anomaly.isEmpty()) {
             LOG.warn("Time-based retention is suspended: {}", current.get().description());
         } else if (current.isEmpty() && anomaly.isPresent()) {

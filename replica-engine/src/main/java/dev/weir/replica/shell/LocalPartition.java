@@ -94,7 +94,7 @@ public final class LocalPartition implements Partition {
     public LocalPartition(PartitionLog log, long highWatermark, PartitionContext services) {
         this.log = log;
         this.services = services;
-        long nowMs = services.clocks().wallMs().getAsLong();
+        long nowMs = services.clocks().wallMs();
         services.ports().producerBudget().ifPresent(budget -> log.limitProducers(budget, nowMs));
         var state =
                 new RecoveredLogState(
@@ -112,7 +112,7 @@ public final class LocalPartition implements Partition {
                         services.mailboxCapacity(),
                         processor,
                         services.threads().workers(),
-                        services.clocks().monotonicNs());
+                        services.clocks().source());
         this.repairSource =
                 new RepairSource(log.partition(), services.ports().links(), processor::view);
         this.maxBatchBytes = services.maxBatchBytes();
@@ -218,7 +218,7 @@ public final class LocalPartition implements Partition {
     }
 
     private void enqueue(ProduceParams command, QueuedProduce queued, RecordBatch batch) {
-        long wallMs = services.clocks().wallMs().getAsLong();
+        long wallMs = services.clocks().wallMs();
         // A copied batch was checked by the log that first stored it, with that log's clock and
         // settings.
         var rejection =
@@ -344,7 +344,7 @@ public final class LocalPartition implements Partition {
 
     @Override
     public CompletableFuture<Optional<Usage>> usage() {
-        var nowMs = services.clocks().wallMs().getAsLong();
+        var nowMs = services.clocks().wallMs();
         return CompletableFuture.completedFuture(
                 Optional.of(
                         new Usage(
@@ -539,7 +539,7 @@ public final class LocalPartition implements Partition {
 
     /// Calls [#clean] if that can have an effect. Must be called periodically.
     public void cleanIfDue() {
-        long wallMs = services.clocks().wallMs().getAsLong();
+        long wallMs = services.clocks().wallMs();
         // The rebuilt index of a corrupt log is installed by the same run.
         if (nextCleanupMs(wallMs) <= wallMs || log.abortedIndex().isCorrupt()) {
             clean();
@@ -573,7 +573,7 @@ public final class LocalPartition implements Partition {
 
     /// See [PartitionLog#compactionBacklog]. Thread-safe.
     public CompactionBacklog compactionBacklog() {
-        return log.compactionBacklog(services.clocks().wallMs().getAsLong());
+        return log.compactionBacklog(services.clocks().wallMs());
     }
 
     /// Returns whether the compaction backlog keeps growing or has stalled. Thread-safe.
@@ -651,7 +651,7 @@ public final class LocalPartition implements Partition {
         var view = processor.view();
         return mailbox.size() > 0
                 || view.highWatermark() < view.logEndOffset()
-                || log.hasAppendedSince(services.clocks().wallMs().getAsLong() - IN_USE_MS);
+                || log.hasAppendedSince(services.clocks().wallMs() - IN_USE_MS);
     }
 
     /// Reports a [ReplicaEvent.SlowTransfer].
@@ -697,7 +697,7 @@ public final class LocalPartition implements Partition {
     /// @param baseOffset the base offset of the segment
     /// @param throttle called with the number of bytes read; may block
     public LogScrubber.ScanResult scrub(long baseOffset, IntConsumer throttle) {
-        var nowMs = services.clocks().wallMs().getAsLong();
+        var nowMs = services.clocks().wallMs();
         var startOffset = processor.view().startOffset(log.logStartOffset());
         return log.scrub()
                 .scan(

@@ -214,7 +214,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
                     result.completeExceptionally(
                             new RejectedExecutionException("the log is being truncated"));
                 } else {
-                    long nowMs = context.clocks().wallMs().getAsLong();
+                    long nowMs = context.clocks().wallMs();
                     result.complete(log.producers().active(nowMs));
                 }
             }
@@ -632,7 +632,7 @@ final class PartitionEventProcessor implements MailboxHandler<PartitionMailboxMe
     }
 
     private long wallMs() {
-        return context.clocks().wallMs().getAsLong();
+        return context.clocks().wallMs();
     }
 
     private ReplicaEvent append(LongSupplier appended) {

@@ -40,6 +40,7 @@ import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.PartitionContext;
 import dev.weir.replica.shell.PartitionExecutors;
 import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
+import dev.weir.time.Clock;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -136,7 +137,7 @@ public final class DataDirectory implements AutoCloseable {
     private final ClockMonitor clock;
     private final DirectoryStartupState startupState;
     private final DirectoryDependencies ports;
-    private final FlushLatencyTracker flushTimes = new FlushLatencyTracker(System::nanoTime);
+    private final FlushLatencyTracker flushTimes = new FlushLatencyTracker(Clock.SYSTEM);
     private final LongAdder committedTruncations = new LongAdder();
     private final AtomicBoolean failed = new AtomicBoolean();
     private final IdleAwarePeriodicTask ticks;
@@ -187,11 +188,7 @@ public final class DataDirectory implements AutoCloseable {
                         directory.hasTornJournal(),
                         marker.markStarted(environment.incarnation()));
         clockCheckpoint = new CheckpointFile(disk, config.path(), CLOCK_CHECKPOINT_FILE, "TIME", 1);
-        clock =
-                new ClockMonitor(
-                        readClockCheckpoint(),
-                        environment.clocks().wallMs(),
-                        environment.clocks()::monotonicMs);
+        clock = new ClockMonitor(readClockCheckpoint(), environment.clocks());
         var context =
                 new PartitionContext(
                         new ReplicaIdentity(
@@ -240,7 +237,7 @@ public final class DataDirectory implements AutoCloseable {
                 new DirectoryScrubber(
                         partitions,
                         this::onLogFailure,
-                        environment.clocks()::monotonicMs,
+                        environment.clocks(),
                         config.scrubRate(),
                         threads);
         ticks =
@@ -418,7 +415,7 @@ public final class DataDirectory implements AutoCloseable {
                         config.budgets(),
                         threads.background(),
                         nonces,
-                        environment.clocks().wallMs().getAsLong());
+                        environment.clocks().wallMs());
         try {
             return new DataDirectory(config, environment, threads, logs);
         } catch (RuntimeException e) {

@@ -821,7 +821,7 @@ final class DirectoryPartitionRegistry implements PartitionRegistry {
 
     private void delete(TopicIdPartition id, LongConsumer disposal) {
         try {
-            disposal.accept(context.clocks().wallMs().getAsLong());
+            disposal.accept(context.clocks().wallMs());
         } catch (LogException e) {
             LOG.atError()
                     .addKeyValue("partition", id)

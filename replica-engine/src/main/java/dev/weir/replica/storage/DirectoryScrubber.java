@@ -7,6 +7,7 @@ import dev.weir.log.recovery.LogScrubber;
 import dev.weir.mailbox.IdleAwarePeriodicTask;
 import dev.weir.mailbox.PeriodicTask;
 import dev.weir.replica.shell.LocalPartition;
+import dev.weir.time.Clock;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +27,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// Detects and repairs corruption in the stored segments of one data directory. It slowly and
@@ -62,7 +62,7 @@ public final class DirectoryScrubber implements AutoCloseable {
 
     private final DirectoryPartitionRegistry partitions;
     private final Consumer<LogException> onLogFailure;
-    private final LongSupplier nowMs;
+    private final Clock clock;
     private final Rate rate;
     private final ScheduledExecutorService repairThread;
     private final ScheduledExecutorService scanThread;
@@ -95,18 +95,17 @@ public final class DirectoryScrubber implements AutoCloseable {
     private record ScanState(long sinceMs, boolean isScanned) {}
 
     /// @param onLogFailure called when a scan fails
-    /// @param nowMs the monotonic clock
     DirectoryScrubber(
             DirectoryPartitionRegistry partitions,
             Consumer<LogException> onLogFailure,
-            LongSupplier nowMs,
+            Clock clock,
             Rate rate,
             StorageExecutors threads) {
         this.repairThread = threads.scrubRepair();
         this.scanThread = threads.scrub();
         this.partitions = partitions;
         this.onLogFailure = onLogFailure;
-        this.nowMs = nowMs;
+        this.clock = clock;
         this.rate = rate;
         this.repairTask =
                 new IdleAwarePeriodicTask(
@@ -184,17 +183,17 @@ public final class DirectoryScrubber implements AutoCloseable {
     /// Returns the longest time in milliseconds that a segment has gone without a scan, or 0 if
     /// there are no segments.
     public long oldestScanAgeMs() {
-        long now = nowMs.getAsLong();
+        long now = clock.monotonicMs();
         return scanStates.values().stream().mapToLong(one -> now - one.sinceMs).max().orElse(0);
     }
 
     private void repair() {
-        retryAtMs.values().removeIf(atMs -> atMs <= nowMs.getAsLong());
+        retryAtMs.values().removeIf(atMs -> atMs <= clock.monotonicMs());
         for (var partition : partitions.activity().list()) {
             if (partition.log().scrub().isCorrupt()
                     && !retryAtMs.containsKey(partition.id())
                     && !tryRepair(partition)) {
-                retryAtMs.put(partition.id(), nowMs.getAsLong() + RETRY_MS);
+                retryAtMs.put(partition.id(), clock.monotonicMs() + RETRY_MS);
             }
         }
     }
@@ -228,7 +227,7 @@ public final class DirectoryScrubber implements AutoCloseable {
 
     private void scanAll() {
         record DueSegment(LocalPartition partition, SegmentKey key, ScanState state) {}
-        long now = nowMs.getAsLong();
+        long now = clock.monotonicMs();
         var due = new ArrayList<DueSegment>();
         var present = new HashMap<SegmentKey, ScanState>();
         boolean isFull = now >= nextFullCheckMs;
@@ -258,7 +257,7 @@ public final class DirectoryScrubber implements AutoCloseable {
         for (var one : due) {
             if (!isClosed) {
                 scan(one.partition, one.key.baseOffset, throttle);
-                scanStates.replace(one.key, new ScanState(nowMs.getAsLong(), true));
+                scanStates.replace(one.key, new ScanState(clock.monotonicMs(), true));
             }
         }
     }

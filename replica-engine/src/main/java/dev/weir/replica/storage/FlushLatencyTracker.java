@@ -4,12 +4,12 @@ package dev.weir.replica.storage;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.replica.core.FlushActivity;
+import dev.weir.time.Clock;
 
 import java.util.ArrayDeque;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 
 /// Measures the duration of log flushes and the age of the oldest running flush. The broker's
 /// heartbeat uses that age to report a stalled disk.
@@ -27,12 +27,12 @@ public final class FlushLatencyTracker {
     @GuardedBy("itself")
     private final ArrayDeque<SlowFlush> recent = new ArrayDeque<>();
 
-    private final LongSupplier clockNs;
+    private final Clock clock;
 
     private record SlowFlush(long endNs, long durationNs) {}
 
-    FlushLatencyTracker(LongSupplier clockNs) {
-        this.clockNs = clockNs;
+    FlushLatencyTracker(Clock clock) {
+        this.clock = clock;
     }
 
     private record Flush(long startedNs, Object identity) {}
@@ -45,7 +45,7 @@ public final class FlushLatencyTracker {
 
     /// Returns the age of the oldest running flush in milliseconds, or 0 if there is none.
     public long oldestRunningMs() {
-        long now = clockNs.getAsLong();
+        long now = clock.monotonicNs();
         long oldestNs = 0;
         for (var flush : inFlight) {
             oldestNs = Math.max(oldestNs, now - flush.startedNs);
@@ -56,7 +56,7 @@ public final class FlushLatencyTracker {
     /// Returns the running and the recent flushes.
     public FlushActivity activity() {
         synchronized (recent) {
-            long nowNs = clockNs.getAsLong();
+            long nowNs = clock.monotonicNs();
             expire(nowNs);
             long totalNs = recent.stream().mapToLong(SlowFlush::durationNs).sum();
             return new FlushActivity(
@@ -90,7 +90,7 @@ public final class FlushLatencyTracker {
 
     private void recordSlow(long durationNs) {
         synchronized (recent) {
-            long nowNs = clockNs.getAsLong();
+            long nowNs = clock.monotonicNs();
             expire(nowNs);
             recent.add(new SlowFlush(nowNs, durationNs));
         }
@@ -105,13 +105,13 @@ public final class FlushLatencyTracker {
 
     /// Runs a flush and measures it.
     void run(Runnable task) {
-        var flush = new Flush(clockNs.getAsLong(), new Object());
+        var flush = new Flush(clock.monotonicNs(), new Object());
         inFlight.add(flush);
         try {
             task.run();
         } finally {
             inFlight.remove(flush);
-            record(clockNs.getAsLong() - flush.startedNs);
+            record(clock.monotonicNs() - flush.startedNs);
         }
     }
 }

@@ -320,8 +320,7 @@ final class LogRepairManager implements AutoCloseable {
         synchronized (scans) {
             scans.remove(id);
         }
-        RecordDisposer.installSalvaged(
-                directory, id, staged, context.clocks().wallMs().getAsLong());
+        RecordDisposer.installSalvaged(directory, id, staged, context.clocks().wallMs());
         quarantine.onSalvaged(id);
     }
 

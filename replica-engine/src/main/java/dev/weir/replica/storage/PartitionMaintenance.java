@@ -101,6 +101,6 @@ final class PartitionMaintenance {
     }
 
     private long wallMs() {
-        return context.clocks().wallMs().getAsLong();
+        return context.clocks().wallMs();
     }
 }

@@ -62,8 +62,7 @@ final class QuarantineManager {
                             next.assignment(), context.identity().nodeId())) {
                 throw e;
             }
-            var quarantined =
-                    directory.quarantineLog(next.id(), context.clocks().wallMs().getAsLong());
+            var quarantined = directory.quarantineLog(next.id(), context.clocks().wallMs());
             refilling.add(next.id());
             LOG.atWarn()
                     .addKeyValue("partition", next.id())
@@ -95,7 +94,7 @@ final class QuarantineManager {
         }
         boolean isMarked = directory.isUnverified(next.id());
         var mode = next.recoveryMode(context.identity().nodeId(), isUnverified || isMarked);
-        var nowMs = context.clocks().wallMs().getAsLong();
+        var nowMs = context.clocks().wallMs();
         var log = PartitionLog.open(directory, next.id(), next.logConfig(), mode, nowMs);
         for (var finding : log.recoveryReport().findings()) {
             LOG.atInfo()
@@ -169,7 +168,7 @@ final class QuarantineManager {
                                     partition.log(),
                                     assignment.uncleanEpoch(),
                                     assignment.reopenedEpoch(),
-                                    context.clocks().wallMs().getAsLong()));
+                                    context.clocks().wallMs()));
         }
         partition.setRefilling(refilling.contains(partition.id()));
     }

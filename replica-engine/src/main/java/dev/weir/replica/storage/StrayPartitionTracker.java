@@ -180,7 +180,7 @@ final class StrayPartitionTracker {
             if (!hasScanned || !hasFiles(id)) {
                 return;
             }
-            long nowMs = clocks.wallMs().getAsLong();
+            long nowMs = clocks.wallMs();
             if (firstSeenMs.containsKey(id) && mayBeOrphan(id)) {
                 RecordDisposer.removeOrphan(directory, id, nowMs);
             } else {
@@ -329,7 +329,7 @@ final class StrayPartitionTracker {
     private boolean remove(TopicIdPartition id, boolean isReassigned) {
         try {
             var uncleanEpoch = uncleanEpochs.apply(id);
-            long nowMs = clocks.wallMs().getAsLong();
+            long nowMs = clocks.wallMs();
             if (isReassigned || uncleanEpoch.isEmpty()) {
                 RecordDisposer.removeReplica(directory, id, uncleanEpoch, nowMs);
             } else {

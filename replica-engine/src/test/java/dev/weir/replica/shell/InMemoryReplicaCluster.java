@@ -23,6 +23,7 @@ import dev.weir.replica.core.PushedBatches;
 import dev.weir.replica.core.ReplicaEffect;
 import dev.weir.replica.core.ReplicaMessage;
 import dev.weir.replica.core.ReplicationLane;
+import dev.weir.time.Clock;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -119,7 +120,7 @@ public final class InMemoryReplicaCluster {
                         id,
                         incarnationNumber,
                         disk,
-                        new Clocks(() -> nowNs, () -> TestBatches.WALL_MS),
+                        new Clocks(Clock.of(() -> nowNs, () -> TestBatches.WALL_MS)),
                         new PartitionDependencies(
                                 new InMemoryLinks(id),
                                 new FakeController(id),
@@ -139,7 +140,11 @@ public final class InMemoryReplicaCluster {
 
     private CatchUpThrottle newThrottle() {
         return new CatchUpThrottle(
-                () -> nowNs, (delayNs, task) -> timers.add(new TimerTask(nowNs + delayNs, task)));
+                Clock.of(() -> nowNs, () -> 0),
+                (delay, unit, task) -> {
+                    timers.add(new TimerTask(nowNs + unit.toNanos(delay), task));
+                    return new CompletableFuture<>();
+                });
     }
 
     int pendingTimers() {

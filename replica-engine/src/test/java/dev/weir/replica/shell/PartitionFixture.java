@@ -26,6 +26,7 @@ import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.core.ProduceReceipt;
 import dev.weir.replica.core.ReplicaIdentity;
 import dev.weir.replica.core.ReplicaLimits;
+import dev.weir.time.Clock;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -86,7 +87,7 @@ public final class PartitionFixture {
                         PartitionDependencies.NONE,
                         failures::add,
                         () -> {},
-                        new Clocks(() -> nowNs, () -> wallMs)
+                        new Clocks(Clock.of(() -> nowNs, () -> wallMs))
                                 .withExpiryGuard(() -> isClockReliable),
                         ReplicaLimits.DEFAULT,
                         PartitionContext.MAILBOX_CAPACITY,

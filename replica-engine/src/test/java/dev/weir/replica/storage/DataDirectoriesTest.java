@@ -24,6 +24,7 @@ import dev.weir.replica.core.AssignmentBuilder;
 import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.TestBatches;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -295,7 +296,7 @@ class DataDirectoriesTest {
         }
         Files.createDirectory(files(main, 1));
         var nowMs = new long[1];
-        var clocks = new Clocks(() -> nowMs[0] * 1_000_000, System::currentTimeMillis);
+        var clocks = new Clocks(Clock.of(() -> nowMs[0] * 1_000_000, System::currentTimeMillis));
         var opened = new ArrayList<DataDirectory>();
         DirectoryOpener opener =
                 (config, ports, incarnation) -> {

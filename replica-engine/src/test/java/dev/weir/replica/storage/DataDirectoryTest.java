@@ -52,6 +52,7 @@ import dev.weir.replica.core.ReplicationLane;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.TestBatches;
 import dev.weir.replica.storage.DirectoryStartupState.LastShutdown;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -657,7 +658,7 @@ class DataDirectoryTest {
             directory.partitions().apply(1, assigned(1, 1, 0));
             accepted(partition(directory, 0), "a");
         }
-        var ahead = new Clocks(() -> monotonicMs[0] * 1_000_000, () -> nowMs + monthMs);
+        var ahead = new Clocks(Clock.of(() -> monotonicMs[0] * 1_000_000, () -> nowMs + monthMs));
         try (var directory = open(disk, path(), BOOT, ahead)) {
             assertThat(directory.clock().mayExpire()).isFalse();
             assertThat(directory.clock().anomaly())
@@ -686,7 +687,7 @@ class DataDirectoryTest {
             accepted(partition(directory, 1), "b");
         }
         var nowMs = new long[1];
-        var clocks = new Clocks(() -> nowMs[0] * 1_000_000, System::currentTimeMillis);
+        var clocks = new Clocks(Clock.of(() -> nowMs[0] * 1_000_000, System::currentTimeMillis));
         var stray = path().resolve(id(0).directoryName()).toFile();
         try (var directory = open(disk, path(), BOOT, clocks)) {
             directory.onRegistered(2);
@@ -741,7 +742,7 @@ class DataDirectoryTest {
         long firstRegistration = fault.equals("rolled back") ? 10 : 30;
         var files = path().resolve(id(0).directoryName());
         var nowMs = new long[1];
-        var clocks = new Clocks(() -> nowMs[0] * 1_000_000, System::currentTimeMillis);
+        var clocks = new Clocks(Clock.of(() -> nowMs[0] * 1_000_000, System::currentTimeMillis));
         for (long registration : List.of(firstRegistration, 40L)) {
             try (var directory = open(disk, path(), BOOT, clocks)) {
                 directory.onRegistered(registration);
@@ -769,7 +770,7 @@ class DataDirectoryTest {
         Files.createDirectory(entry);
         var monotonicMs = new long[1];
         var wallMs = new long[1];
-        var clocks = new Clocks(() -> monotonicMs[0] * 1_000_000, () -> wallMs[0]);
+        var clocks = new Clocks(Clock.of(() -> monotonicMs[0] * 1_000_000, () -> wallMs[0]));
         try (var directory = open(disk, path(), BOOT, clocks)) {
             directory.deleteExpired();
             wallMs[0] = TimeUnit.DAYS.toMillis(7);
@@ -877,7 +878,7 @@ class DataDirectoryTest {
             accepted(partition(directory, 0), "a");
         }
         var nowMs = new long[1];
-        var clocks = new Clocks(() -> nowMs[0] * 1_000_000, System::currentTimeMillis);
+        var clocks = new Clocks(Clock.of(() -> nowMs[0] * 1_000_000, System::currentTimeMillis));
         try (var directory = open(disk, path(), BOOT, clocks)) {
             directory.onRegistered(2);
             directory.partitions().apply(2, assigned(2, 2, 1));

@@ -4,12 +4,14 @@ package dev.weir.replica.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.replica.core.FlushActivity;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
 
 class FlushActivityTest {
     private long nowMs;
-    private final FlushLatencyTracker tracker = new FlushLatencyTracker(() -> nowMs * 1_000_000);
+    private final FlushLatencyTracker tracker =
+            new FlushLatencyTracker(Clock.of(() -> nowMs * 1_000_000, () -> 0));
 
     @Test
     void coversOnlyTheFlushesOfTheWindow() {

@@ -29,6 +29,7 @@ import dev.weir.replica.core.PartitionConfig;
 import dev.weir.replica.core.ProduceOutcome;
 import dev.weir.replica.shell.LocalPartition;
 import dev.weir.replica.shell.TestBatches;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -73,8 +74,9 @@ class IdlePartitionsTest {
                 path, path.resolve("metadata"), new LogDirectoryIdentity(CLUSTER, 1, DIRECTORY));
         var clocks =
                 new Clocks(
-                        () -> threads.nowMs() * 1_000_000,
-                        () -> TestBatches.WALL_MS + threads.nowMs());
+                        Clock.of(
+                                () -> threads.nowMs() * 1_000_000,
+                                () -> TestBatches.WALL_MS + threads.nowMs()));
         var t = threads;
         directory =
                 DataDirectory.open(

@@ -9,7 +9,7 @@ import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.routing.PartitionCountNotifier;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Scheduler;
 
 import java.util.concurrent.Executor;
 
@@ -24,7 +24,7 @@ public record GrpcProduceDependencies(
         PartitionCountNotifier partitionCounts,
         RequestResources resources,
         Executor workers,
-        StreamTimer timers,
+        Scheduler timers,
         OpenStreamRegistry streams) {
 
     ProduceSession newSession(RequestContext caller) {

@@ -19,8 +19,8 @@ import dev.weir.broker.limits.OverloadErrors;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.produce.ProducerIdService;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.security.QuotaKey;
+import dev.weir.time.Clock;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -124,7 +124,7 @@ public final class ProduceGrpcHandler extends ProduceServiceGrpc.ProduceServiceI
                         session.close();
                     }
                 };
-        long nowMs = StreamTimer.nowMs();
+        long nowMs = Clock.SYSTEM.monotonicMs();
         long deadlineMs = nowMs + caller.timeoutMs(nowMs, ApiLimits.ACK_TIMEOUT_MS);
         Runnable dispatch = () -> context.dispatcher().produce(produce, session, deadlineMs, call);
         if (!ProduceRequestDispatcher.needsWorker(produce)) {

@@ -27,8 +27,8 @@ import dev.weir.broker.routing.wire.PartitionCountProtos;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.mailbox.SerialExecutor;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.security.QuotaKey;
+import dev.weir.time.Clock;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -93,7 +93,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
         this.budget = context.budget(caller);
         this.session = context.newSession(caller);
         this.partitionCounts = context.partitionCounts().new Subscriber(this::sendPartitionCount);
-        this.ackTimeoutMs = caller.timeoutMs(StreamTimer.nowMs(), ApiLimits.ACK_TIMEOUT_MS);
+        this.ackTimeoutMs = caller.timeoutMs(Clock.SYSTEM.monotonicMs(), ApiLimits.ACK_TIMEOUT_MS);
         this.call = call;
         this.outbox = new StreamOutbox<>(call, this::onResponseSent);
         this.encoding = new SerialExecutor(context.workers());
@@ -214,7 +214,7 @@ final class ProduceStream implements StreamObserver<ProduceRequest>, OpenStreamR
     }
 
     private void dispatch(ProduceRequest request, PendingRequest pending) {
-        long deadlineMs = StreamTimer.nowMs() + ackTimeoutMs;
+        long deadlineMs = Clock.SYSTEM.monotonicMs() + ackTimeoutMs;
         context.dispatcher().produce(request, session, deadlineMs, pending);
     }
 

@@ -5,7 +5,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.limits.Throttle;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +21,7 @@ final class ProduceStreamThrottle {
     private static final long NOTICE_INTERVAL_MS = 1_000;
 
     private final Throttle throttle;
-    private final StreamTimer timers;
+    private final Scheduler timers;
     private final Runnable read;
     private final IntConsumer notify;
     private final Runnable onResume = this::requestNext;
@@ -34,8 +34,7 @@ final class ProduceStreamThrottle {
 
     /// @param read requests one message from the client
     /// @param notify sends `throttle_time_ms` to the client
-    ProduceStreamThrottle(
-            Throttle throttle, StreamTimer timers, Runnable read, IntConsumer notify) {
+    ProduceStreamThrottle(Throttle throttle, Scheduler timers, Runnable read, IntConsumer notify) {
         this.throttle = throttle;
         this.timers = timers;
         this.read = read;

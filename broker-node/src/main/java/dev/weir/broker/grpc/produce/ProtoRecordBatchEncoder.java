@@ -16,6 +16,7 @@ import dev.weir.record.Murmur2;
 import dev.weir.record.RecordBatchBuilder;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.record.RecordHeader;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +25,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.TreeMap;
-import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
 
 /// Encodes the structured (protobuf) records of a produce request into Kafka record batches, one
@@ -34,16 +34,15 @@ import java.util.function.ToIntFunction;
 public final class ProtoRecordBatchEncoder {
 
     private final ToIntFunction<ResolvedTopic> batchLimits;
-    private final LongSupplier wallClockMs;
+    private final Clock clock;
 
     /// Creates an encoder.
     ///
     /// @param batchLimits returns the maximum batch size for a topic, in bytes, before compression
-    /// @param wallClockMs supplies the timestamp of records that have none
-    public ProtoRecordBatchEncoder(
-            ToIntFunction<ResolvedTopic> batchLimits, LongSupplier wallClockMs) {
+    /// @param clock supplies the timestamp of records that have none
+    public ProtoRecordBatchEncoder(ToIntFunction<ResolvedTopic> batchLimits, Clock clock) {
         this.batchLimits = batchLimits;
-        this.wallClockMs = wallClockMs;
+        this.clock = clock;
     }
 
     /// Selects the partition of each record.
@@ -96,7 +95,7 @@ public final class ProtoRecordBatchEncoder {
                         RecordBatchFormat.HEADER_BYTES
                                 + set.getSerializedSize()
                                         / (partitioner.fixed.isPresent() ? 1 : partitioner.count));
-        long now = wallClockMs.getAsLong();
+        long now = clock.wallMs();
         for (int index = 0; index < set.getRecordsCount(); index++) {
             var record = set.getRecords(index);
             int partition = partitioner.partitionOf(record);

@@ -5,7 +5,7 @@ import dev.weir.broker.kafka.AsyncResultCollector;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.metadata.CommandCombiner;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +39,7 @@ record AdminBatch<P, R>(
     /// Returns the caller's context with a deadline derived from the request's timeout.
     static RequestContext caller(KafkaCall call, int timeoutMs) {
         return call.caller()
-                .withDeadline(StreamTimer.nowMs() + Math.max(MIN_TIMEOUT_MS, timeoutMs));
+                .withDeadline(Clock.SYSTEM.monotonicMs() + Math.max(MIN_TIMEOUT_MS, timeoutMs));
     }
 
     /// Executes a request that succeeds or fails as a whole.

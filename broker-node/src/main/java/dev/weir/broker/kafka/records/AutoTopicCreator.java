@@ -10,8 +10,8 @@ import dev.weir.broker.error.Failures;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.metadata.CommandCombiner;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.common.TopicNameValidator;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,7 +60,8 @@ public record AutoTopicCreator(TopicAdminService topics, boolean isEnabled) {
         }
         call.runBlocking(
                 () -> {
-                    var caller = call.caller().withDeadline(StreamTimer.nowMs() + TIMEOUT_MS);
+                    var caller =
+                            call.caller().withDeadline(Clock.SYSTEM.monotonicMs() + TIMEOUT_MS);
                     Set<String> denied = ConcurrentHashMap.newKeySet();
                     var created =
                             CommandCombiner.together(() -> createAll(missing, caller, denied));

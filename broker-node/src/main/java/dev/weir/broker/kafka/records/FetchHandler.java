@@ -8,7 +8,8 @@ import dev.weir.broker.kafka.LeaderHintResolver;
 import dev.weir.broker.limits.HeapScale;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.metrics.RequestMeters;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -32,7 +33,7 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
     public FetchHandler(
             FetchService service,
             LeaderHintResolver leaders,
-            StreamTimer timers,
+            Scheduler timers,
             RequestMeters meters,
             MemoryBudget sessionMemory) {
         this(
@@ -41,7 +42,7 @@ public final class FetchHandler implements KafkaApiHandler<FetchRequestData> {
                                 new FetchReplicaResolver(service, leaders), timers, meters),
                         MAX_SESSIONS,
                         sessionMemory,
-                        StreamTimer::nowMs));
+                        Clock.SYSTEM));
     }
 
     FetchHandler(FetchSessionCache sessions) {

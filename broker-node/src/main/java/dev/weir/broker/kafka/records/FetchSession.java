@@ -7,9 +7,9 @@ import dev.weir.broker.security.Principal;
 import dev.weir.log.LogSlice;
 import dev.weir.mailbox.OutputCork;
 import dev.weir.mailbox.SerialExecutor;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.FetchOutcome;
 import dev.weir.replica.core.IsolationLevel;
+import dev.weir.time.Scheduler;
 
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.protocol.Errors;
@@ -42,7 +42,7 @@ final class FetchSession {
     private static final long MEMORY_WAIT_MS = 15_000;
 
     /// The dependencies shared by all sessions of a node.
-    record Context(FetchReplicaResolver sources, StreamTimer timers, RequestMeters meters) {}
+    record Context(FetchReplicaResolver sources, Scheduler timers, RequestMeters meters) {}
 
     private final Context context;
     private final Runnable onEmpty;

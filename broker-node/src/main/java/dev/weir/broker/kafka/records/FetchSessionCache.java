@@ -8,6 +8,7 @@ import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +16,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.LongSupplier;
 
 /// A node's cache of incremental fetch sessions (KIP-227), limited by the number of sessions and
 /// the memory of their partitions. Both are divided among the sessions' owners. A client that gets
@@ -37,7 +37,7 @@ final class FetchSessionCache {
 
     private final FetchSession.Context context;
     private final MemoryBudget memory;
-    private final LongSupplier clock;
+    private final Clock clock;
 
     @GuardedBy("this")
     private final Map<Integer, Entry> entries = new HashMap<>();
@@ -84,12 +84,8 @@ final class FetchSessionCache {
     /// Creates an empty cache.
     ///
     /// @param memory is charged for the partitions of the sessions
-    /// @param clock a monotonic clock in milliseconds
     FetchSessionCache(
-            FetchSession.Context context,
-            int maxSessions,
-            MemoryBudget memory,
-            LongSupplier clock) {
+            FetchSession.Context context, int maxSessions, MemoryBudget memory, Clock clock) {
         this.memory = memory;
         this.clock = clock;
         this.context = context;
@@ -116,7 +112,7 @@ final class FetchSessionCache {
         } while (entries.containsKey(id));
         int sessionId = id;
         var session = new FetchSession(context, true, () -> close(sessionId));
-        var entry = new Entry(id, session, caller, isById, clock.getAsLong());
+        var entry = new Entry(id, session, caller, isById, clock.monotonicMs());
         if (!trySetPartitions(entry, partitionCount)) {
             return null;
         }
@@ -133,7 +129,7 @@ final class FetchSessionCache {
         var oldest =
                 entries.values().stream()
                         .min(Comparator.comparingLong(entry -> entry.lastUsedMs))
-                        .filter(entry -> clock.getAsLong() - entry.lastUsedMs > EVICTION_IDLE_MS);
+                        .filter(entry -> clock.monotonicMs() - entry.lastUsedMs > EVICTION_IDLE_MS);
         oldest.ifPresent(entry -> close(entry.id));
     }
 
@@ -152,7 +148,7 @@ final class FetchSessionCache {
             return false;
         }
         entry.lastEpoch = epoch;
-        entry.lastUsedMs = clock.getAsLong();
+        entry.lastUsedMs = clock.monotonicMs();
         return true;
     }
 

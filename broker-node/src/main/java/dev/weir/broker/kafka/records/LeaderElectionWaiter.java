@@ -6,8 +6,9 @@ import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.kafka.KafkaClusterView;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.broker.metadata.TopicMetadata;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.record.PartitionState;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -31,7 +32,7 @@ import java.util.stream.Stream;
 /// @param node the cluster as presented to Kafka clients
 /// @param isLost tests whether this node has just lost its connection to the given node
 /// @param timers schedules the next check
-public record LeaderElectionWaiter(KafkaClusterView node, IntPredicate isLost, StreamTimer timers) {
+public record LeaderElectionWaiter(KafkaClusterView node, IntPredicate isLost, Scheduler timers) {
 
     private static final long MAX_WAIT_MS = 1_000;
     private static final long POLL_INTERVAL_MS = 10;
@@ -47,13 +48,13 @@ public record LeaderElectionWaiter(KafkaClusterView node, IntPredicate isLost, S
         if (node.isGateway() || request.topics() == null) {
             callback.run();
         } else {
-            poll(request, call, StreamTimer.nowMs() + MAX_WAIT_MS, callback);
+            poll(request, call, Clock.SYSTEM.monotonicMs() + MAX_WAIT_MS, callback);
         }
     }
 
     private void poll(
             MetadataRequestData request, KafkaCall call, long deadlineMs, Runnable callback) {
-        if (StreamTimer.nowMs() >= deadlineMs
+        if (Clock.SYSTEM.monotonicMs() >= deadlineMs
                 || !isElecting(request.topics(), node.metadata().view(call.caller()))) {
             callback.run();
             return;

@@ -19,11 +19,11 @@ import dev.weir.broker.produce.ProduceSession;
 import dev.weir.broker.security.RequestedTopic;
 import dev.weir.broker.security.ResolvedTopic;
 import dev.weir.mailbox.OutputCork;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
 import dev.weir.replica.core.Acks;
 import dev.weir.replica.core.ProduceReceipt;
+import dev.weir.time.Clock;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -141,7 +141,7 @@ public final class ProduceHandler implements KafkaApiHandler<ProduceRequestData>
                 new ProduceSession.Options(
                         acks(request.acks()),
                         OptionalInt.empty(),
-                        StreamTimer.nowMs() + waitMs,
+                        Clock.SYSTEM.monotonicMs() + waitMs,
                         false,
                         batch.isTransactional() ? request.transactionalId() : "",
                         batch.isFirstOutstanding(topic));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
 
@@ -92,7 +93,8 @@ class FetchSessionCacheTest {
 
     private FetchSessionCache cache(int maxSessions) {
         var memory = new MemoryBudget(100L * FetchSessionCache.PARTITION_BYTES);
-        return new FetchSessionCache(null, maxSessions, memory, () -> nowMs);
+        return new FetchSessionCache(
+                null, maxSessions, memory, Clock.of(() -> nowMs * 1_000_000, () -> 0));
     }
 
     private static RequestContext caller(Principal principal) {

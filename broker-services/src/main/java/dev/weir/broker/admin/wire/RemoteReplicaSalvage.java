@@ -10,8 +10,8 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.salvage.OffsetRange;
 import dev.weir.log.salvage.SalvagePlan;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.ReplicaSalvage;
+import dev.weir.time.Clock;
 
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
@@ -90,6 +90,6 @@ public record RemoteReplicaSalvage(
     }
 
     private RequestContext within(long maxMs) {
-        return caller.withTimeout(StreamTimer.nowMs(), maxMs);
+        return caller.withTimeout(Clock.SYSTEM.monotonicMs(), maxMs);
     }
 }

@@ -13,9 +13,9 @@ import dev.weir.broker.catalog.ReplicaDiskUsageService.ReplicaUsage;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.quorum.QuorumStatus.Progress;
 import dev.weir.replica.Partition;
+import dev.weir.time.Clock;
 
 import io.grpc.MethodDescriptor;
 
@@ -35,7 +35,7 @@ public record MetadataPeers(PeerClient peers) {
     /// Requests a node's build and clock state.
     public CompletableFuture<Optional<NodeInfoService.NodeInfo>> info(
             int nodeId, RequestContext caller) {
-        long sentMs = StreamTimer.nowMs();
+        long sentMs = Clock.SYSTEM.monotonicMs();
         // The peer reads its clock between the request and the response; assume the midpoint.
         return call(
                 nodeId,
@@ -48,7 +48,7 @@ public record MetadataPeers(PeerClient peers) {
                                 info.getCommit(),
                                 info.getClockWarning(),
                                 info.getTimeMs(),
-                                (sentMs + StreamTimer.nowMs()) / 2));
+                                (sentMs + Clock.SYSTEM.monotonicMs()) / 2));
     }
 
     /// Requests a node's view of the quorum.
@@ -106,7 +106,7 @@ public record MetadataPeers(PeerClient peers) {
             MethodDescriptor<Q, R> method,
             Q request,
             Function<R, A> decoder) {
-        var bounded = caller.withTimeout(StreamTimer.nowMs(), TIMEOUT_MS);
+        var bounded = caller.withTimeout(Clock.SYSTEM.monotonicMs(), TIMEOUT_MS);
         return peers.call(nodeId, bounded, method, request, decoder)
                 .handle((result, _) -> Optional.ofNullable(result));
     }

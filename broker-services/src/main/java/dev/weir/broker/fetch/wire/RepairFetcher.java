@@ -9,8 +9,8 @@ import dev.weir.broker.security.RequestContext;
 import dev.weir.client.net.ActivityInterceptor;
 import dev.weir.client.net.TransferProgress;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.core.IsolationLevel;
+import dev.weir.time.Clock;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientInterceptors;
@@ -54,7 +54,8 @@ public final class RepairFetcher {
             long offset,
             int maxBytes,
             IsolationLevel isolation) {
-        var channel = peers.channel(nodeId, self.withDeadline(StreamTimer.nowMs() + DEADLINE_MS));
+        var channel =
+                peers.channel(nodeId, self.withDeadline(Clock.SYSTEM.monotonicMs() + DEADLINE_MS));
         if (channel.isEmpty()) {
             return CompletableFuture.failedFuture(
                     new IllegalStateException("the address of node " + nodeId + " is not known"));

@@ -24,7 +24,7 @@ import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.TopicIdPartition;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 import io.grpc.stub.StreamObserver;
 
@@ -101,7 +101,7 @@ public record RemoteGroupClient(PeerClient peers) {
     ///
     /// @return fails with `NOT_COORDINATOR` if the node does not provide them in time
     public CompletableFuture<List<GroupSummary>> list(int nodeId, RequestContext caller) {
-        var bounded = caller.withTimeout(StreamTimer.nowMs(), LIST_TIMEOUT_MS);
+        var bounded = caller.withTimeout(Clock.SYSTEM.monotonicMs(), LIST_TIMEOUT_MS);
         var request = ListGroupsRequest.getDefaultInstance();
         return peers.call(
                         nodeId,

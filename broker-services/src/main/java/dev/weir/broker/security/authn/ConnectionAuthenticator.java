@@ -6,7 +6,7 @@ import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
 import dev.weir.broker.security.authn.SaslExchange.Step;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 
@@ -192,7 +192,7 @@ public final class ConnectionAuthenticator {
                 };
         SaslExchange recorded =
                 message -> {
-                    long startMs = StreamTimer.nowMs();
+                    long startMs = Clock.SYSTEM.monotonicMs();
                     return exchange.evaluate(message)
                             .thenCompose(step -> conclude(mechanism, required, step, startMs));
                 };
@@ -299,7 +299,7 @@ public final class ConnectionAuthenticator {
         if (checker == null) {
             return CredentialChecker.refuse(LoginFailure.UNSUPPORTED_MECHANISM);
         }
-        long startMs = StreamTimer.nowMs();
+        long startMs = Clock.SYSTEM.monotonicMs();
         return check.get().thenCompose(result -> conclude(mechanism, result, startMs));
     }
 

@@ -6,7 +6,8 @@ import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
 import dev.weir.mailbox.NamedThreadFactory;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +38,8 @@ final class CredentialChecker implements AutoCloseable {
                     THREADS,
                     new NamedThreadFactory("login"),
                     new ThreadPoolExecutor.DiscardPolicy());
-    private final LoginQueue queue = new LoginQueue(this::schedule, StreamTimer::nowMs);
+    private final Scheduler scheduler = Scheduler.of(pool);
+    private final LoginQueue queue = new LoginQueue(scheduler, Clock.SYSTEM);
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean isRecheckDue = new AtomicBoolean();
     private final StoredPasswords passwords;
@@ -62,7 +64,7 @@ final class CredentialChecker implements AutoCloseable {
         pool.setRemoveOnCancelPolicy(true);
         this.passwords = passwords;
         this.blockedUsers = blockedUsers;
-        this.tokens = tokens == null ? null : new TokenVerifier(tokens, queue, this::schedule);
+        this.tokens = tokens == null ? null : new TokenVerifier(tokens, queue, scheduler);
         this.certificates = certificates;
         this.recorder = recorder;
         this.failureDelayMs = failureDelayMs;
@@ -121,7 +123,8 @@ final class CredentialChecker implements AutoCloseable {
     /// of the check hides how long it took.
     <T> CompletableFuture<T> afterFailureDelay(long startMs, T result) {
         var delayed = new CompletableFuture<T>();
-        schedule(() -> delayed.complete(result), startMs + failureDelayMs - StreamTimer.nowMs());
+        long delayMs = startMs + failureDelayMs - Clock.SYSTEM.monotonicMs();
+        var _ = scheduler.schedule(delayMs, () -> delayed.complete(result));
         return delayed;
     }
 
@@ -157,10 +160,6 @@ final class CredentialChecker implements AutoCloseable {
                                 .forEach(Watch::check);
                     });
         }
-    }
-
-    private void schedule(Runnable task, long delayMs) {
-        var _ = pool.schedule(task, delayMs, TimeUnit.MILLISECONDS);
     }
 
     @Override

@@ -6,7 +6,8 @@ import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jose.util.DefaultResourceRetriever;
 
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,11 +34,11 @@ final class IssuerKeys {
     private static final int MIN_RSA_BITS = 2_048;
 
     private final TokenSettings settings;
-    private final LoginQueue.Scheduler scheduler;
+    private final Scheduler scheduler;
 
     private volatile JWKSet keys = new JWKSet();
     private long fetchedMs;
-    private long nextFetchMs = StreamTimer.nowMs();
+    private long nextFetchMs = Clock.SYSTEM.monotonicMs();
     private boolean hasFetched;
     private boolean isFailing;
 
@@ -46,7 +47,7 @@ final class IssuerKeys {
 
     private int waiters;
 
-    IssuerKeys(TokenSettings settings, LoginQueue.Scheduler scheduler) {
+    IssuerKeys(TokenSettings settings, Scheduler scheduler) {
         this.settings = settings;
         this.scheduler = scheduler;
     }
@@ -58,7 +59,7 @@ final class IssuerKeys {
 
     /// Refreshes the keys if they are too old. During an outage the result does not wait for that.
     synchronized CompletableFuture<Boolean> refreshIfOld() {
-        if (!hasFetched || StreamTimer.nowMs() - fetchedMs < settings.refreshMs()) {
+        if (!hasFetched || Clock.SYSTEM.monotonicMs() - fetchedMs < settings.refreshMs()) {
             return CompletableFuture.completedFuture(true);
         }
         var refreshed = refresh();
@@ -74,7 +75,9 @@ final class IssuerKeys {
             var started = new CompletableFuture<Boolean>();
             pending = started;
             waiters = 0;
-            scheduler.schedule(() -> start(started), nextFetchMs - StreamTimer.nowMs());
+            var _ =
+                    scheduler.schedule(
+                            nextFetchMs - Clock.SYSTEM.monotonicMs(), () -> start(started));
             result = started;
         }
         return ++waiters > MAX_WAITERS ? CompletableFuture.completedFuture(false) : result;
@@ -84,7 +87,7 @@ final class IssuerKeys {
         var thread =
                 Thread.ofVirtual().name("weir-jwks").start(() -> result.complete(store(fetch())));
         // The timeouts of the connection do not limit a response that arrives slowly.
-        scheduler.schedule(thread::interrupt, TIMEOUT_MS);
+        var _ = scheduler.schedule(TIMEOUT_MS, thread::interrupt);
     }
 
     private @Nullable JWKSet fetch() {
@@ -116,12 +119,12 @@ final class IssuerKeys {
 
     private synchronized boolean store(@Nullable JWKSet fetched) {
         pending = null;
-        nextFetchMs = StreamTimer.nowMs() + MIN_INTERVAL_MS;
+        nextFetchMs = Clock.SYSTEM.monotonicMs() + MIN_INTERVAL_MS;
         isFailing = fetched == null;
         if (fetched != null) {
             keys = fetched;
             hasFetched = true;
-            fetchedMs = StreamTimer.nowMs();
+            fetchedMs = Clock.SYSTEM.monotonicMs();
         }
         return !isFailing;
     }

@@ -2,6 +2,8 @@
 package dev.weir.broker.security.authn;
 
 import dev.weir.broker.security.authn.LoginResult.Rejected;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -17,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// Runs the checks of passwords and tokens on a thread pool, and slows down addresses that fail.
@@ -51,7 +52,7 @@ final class LoginQueue {
     private static final LoginResult OVERLOADED = new Rejected(LoginFailure.OVERLOADED);
 
     private final Scheduler scheduler;
-    private final LongSupplier nowMs;
+    private final Clock clock;
 
     /// The addresses that have a check running, or are paused.
     private final Map<String, List<Check>> active = new HashMap<>();
@@ -63,11 +64,6 @@ final class LoginQueue {
     private final LinkedHashSet<Name> successes = new LinkedHashSet<>();
 
     private int waitingCount;
-
-    /// Runs a task on the pool after a delay.
-    interface Scheduler {
-        void schedule(Runnable task, long delayMs);
-    }
 
     private record Check(
             int nameHash,
@@ -90,10 +86,10 @@ final class LoginQueue {
         private long lastMs;
     }
 
-    /// @param nowMs the monotonic clock
-    LoginQueue(Scheduler scheduler, LongSupplier nowMs) {
+    /// @param scheduler runs the checks on the thread pool for logins
+    LoginQueue(Scheduler scheduler, Clock clock) {
         this.scheduler = scheduler;
-        this.nowMs = nowMs;
+        this.clock = clock;
     }
 
     /// Queues a check, or refuses it with [LoginFailure#OVERLOADED].
@@ -101,7 +97,8 @@ final class LoginQueue {
     /// @param name the claimed user name, or the token; only its hash code is kept
     synchronized CompletableFuture<LoginResult> submit(
             String address, String name, Supplier<LoginResult> work) {
-        var check = new Check(name.hashCode(), nowMs.getAsLong(), work, new CompletableFuture<>());
+        var check =
+                new Check(name.hashCode(), clock.monotonicMs(), work, new CompletableFuture<>());
         var waiting = active.get(address);
         int size = waiting == null ? 0 : waiting.size();
         boolean isFull =
@@ -113,7 +110,7 @@ final class LoginQueue {
         if (waiting == null) {
             var added = new ArrayList<Check>();
             active.put(address, added);
-            scheduler.schedule(() -> runNext(address, added), 0);
+            var _ = scheduler.schedule(0, () -> runNext(address, added));
             waiting = added;
         }
         waiting.add(check);
@@ -131,7 +128,7 @@ final class LoginQueue {
         waiting.remove(lowest);
         waitingCount--;
         // The result's callbacks must not run under the lock.
-        scheduler.schedule(() -> lowest.result.complete(OVERLOADED), 0);
+        var _ = scheduler.schedule(0, () -> lowest.result.complete(OVERLOADED));
         return true;
     }
 
@@ -159,12 +156,12 @@ final class LoginQueue {
         }
         boolean hasFailed = result instanceof Rejected(var failure, _) && !failure.isTemporary();
         long pauseMs = hasFailed ? recordFailure(address, check.nameHash) : 0;
-        scheduler.schedule(() -> runNext(address, waiting), pauseMs);
+        var _ = scheduler.schedule(pauseMs, () -> runNext(address, waiting));
         check.result.complete(result);
     }
 
     private LoginResult run(Check check) {
-        if (nowMs.getAsLong() - check.queuedMs > MAX_WAIT_MS) {
+        if (clock.monotonicMs() - check.queuedMs > MAX_WAIT_MS) {
             return OVERLOADED;
         }
         try {
@@ -200,7 +197,7 @@ final class LoginQueue {
         var recent = Objects.requireNonNullElseGet(recentFailures(address), Failures::new);
         successes.remove(new Name(address, nameHash));
         recent.count++;
-        recent.lastMs = nowMs.getAsLong();
+        recent.lastMs = clock.monotonicMs();
         recent.nameHashes.addLast(nameHash);
         if (recent.nameHashes.size() > MAX_FAILED_NAMES) {
             recent.nameHashes.removeFirst();
@@ -214,6 +211,8 @@ final class LoginQueue {
 
     private @Nullable Failures recentFailures(String address) {
         var found = failures.get(address);
-        return found == null || nowMs.getAsLong() - found.lastMs > FAILURE_MEMORY_MS ? null : found;
+        return found == null || clock.monotonicMs() - found.lastMs > FAILURE_MEMORY_MS
+                ? null
+                : found;
     }
 }

@@ -21,6 +21,7 @@ import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
 import dev.weir.metadata.security.SecurityValidator;
+import dev.weir.time.Scheduler;
 
 import java.text.ParseException;
 import java.util.HashSet;
@@ -51,7 +52,7 @@ final class TokenVerifier {
     private final LoginQueue queue;
     private final DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
 
-    TokenVerifier(TokenSettings settings, LoginQueue queue, LoginQueue.Scheduler scheduler) {
+    TokenVerifier(TokenSettings settings, LoginQueue queue, Scheduler scheduler) {
         this.settings = settings;
         this.queue = queue;
         this.keys = new IssuerKeys(settings, scheduler);

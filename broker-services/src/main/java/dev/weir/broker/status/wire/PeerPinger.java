@@ -6,7 +6,8 @@ import dev.weir.api.internal.v1.PingRequest;
 import dev.weir.api.internal.v1.PingResponse;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.RequestContext;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Clock;
+import dev.weir.time.Scheduler;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -31,13 +32,13 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class PeerPinger {
     private final PeerClient peers;
     private final RequestContext self;
-    private final StreamTimer timers;
+    private final Scheduler timers;
     private final long timeoutMs;
 
     /// The streams without a ping in flight, by node id.
     private final Map<Integer, PingStream> unused = new ConcurrentHashMap<>();
 
-    public PeerPinger(PeerClient peers, int ownNodeId, StreamTimer timers, long timeoutMs) {
+    public PeerPinger(PeerClient peers, int ownNodeId, Scheduler timers, long timeoutMs) {
         this.peers = peers;
         this.self = RequestContext.ofNode(ownNodeId);
         this.timers = timers;
@@ -47,7 +48,7 @@ public final class PeerPinger {
     /// Returns the metadata offset of a node, or empty if that node does not respond in time. The
     /// future never fails.
     public CompletableFuture<Optional<Long>> ping(int nodeId) {
-        long deadlineMs = StreamTimer.nowMs() + timeoutMs;
+        long deadlineMs = Clock.SYSTEM.monotonicMs() + timeoutMs;
         var stream =
                 Optional.ofNullable(unused.remove(nodeId))
                         .or(

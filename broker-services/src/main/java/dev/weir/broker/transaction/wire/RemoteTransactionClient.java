@@ -19,8 +19,8 @@ import dev.weir.broker.transaction.TransactionFilter;
 import dev.weir.broker.transaction.TransactionListMemory;
 import dev.weir.broker.transaction.core.DecisionCause;
 import dev.weir.broker.transaction.core.TransactionResult;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.replica.core.ProducerIdentity;
+import dev.weir.time.Clock;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -167,7 +167,7 @@ public record RemoteTransactionClient(PeerClient peers) {
                         .setAfterId(filter.afterId())
                         .setMaxCount(filter.maxCount());
         filter.minOpenForMs().ifPresent(request::setMinOpenForMs);
-        var bounded = caller.withTimeout(StreamTimer.nowMs(), LIST_TIMEOUT_MS);
+        var bounded = caller.withTimeout(Clock.SYSTEM.monotonicMs(), LIST_TIMEOUT_MS);
         return peers.call(
                         nodeId,
                         bounded,

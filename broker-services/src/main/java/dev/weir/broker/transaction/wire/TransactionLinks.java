@@ -10,6 +10,7 @@ import dev.weir.api.internal.v1.TransactionEnvelopes;
 import dev.weir.broker.net.PeerClient;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.replica.core.TransactionMessage;
+import dev.weir.time.Clock;
 
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
@@ -22,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongSupplier;
 
 /// Sends [TransactionMessage]s to other nodes, on one gRPC stream per node that is opened on first
 /// use. Messages wait while their stream is not ready, and are dropped if it breaks or too many
@@ -41,16 +41,15 @@ public final class TransactionLinks implements AutoCloseable {
 
     private final RequestContext self;
     private final PeerClient peers;
-    private final LongSupplier clockMs;
+    private final Clock clock;
     private final Map<Integer, Link> links = new ConcurrentHashMap<>();
     private volatile boolean isClosed;
 
     /// @param nodeId the id of this node
-    /// @param clockMs the monotonic time
-    public TransactionLinks(int nodeId, PeerClient peers, LongSupplier clockMs) {
+    public TransactionLinks(int nodeId, PeerClient peers, Clock clock) {
         this.self = RequestContext.ofNode(nodeId);
         this.peers = peers;
-        this.clockMs = clockMs;
+        this.clock = clock;
     }
 
     /// Sends messages to a node, together if possible.
@@ -81,7 +80,7 @@ public final class TransactionLinks implements AutoCloseable {
             implements ClientResponseObserver<TransactionEnvelopes, SendMessagesResponse> {
 
         private final int nodeId;
-        private final long openedAtMs = clockMs.getAsLong();
+        private final long openedAtMs = clock.monotonicMs();
         private volatile boolean hasEnded;
 
         @GuardedBy("this")
@@ -98,7 +97,7 @@ public final class TransactionLinks implements AutoCloseable {
         }
 
         boolean mayReplace() {
-            return hasEnded && clockMs.getAsLong() - openedAtMs >= RECONNECT_INTERVAL_MS;
+            return hasEnded && clock.monotonicMs() - openedAtMs >= RECONNECT_INTERVAL_MS;
         }
 
         void open() {

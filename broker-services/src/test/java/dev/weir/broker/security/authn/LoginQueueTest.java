@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.weir.broker.security.Principal;
 import dev.weir.broker.security.authn.LoginResult.Login;
 import dev.weir.broker.security.authn.LoginResult.Rejected;
+import dev.weir.time.Clock;
 
 import org.junit.jupiter.api.Test;
 
@@ -30,8 +31,11 @@ class LoginQueueTest {
     private long order;
     private final LoginQueue queue =
             new LoginQueue(
-                    (work, delayMs) -> tasks.add(new Task(nowMs + delayMs, order++, work)),
-                    () -> nowMs);
+                    (delay, unit, work) -> {
+                        tasks.add(new Task(nowMs + unit.toMillis(delay), order++, work));
+                        return new CompletableFuture<>();
+                    },
+                    Clock.of(() -> nowMs * 1_000_000, () -> 0));
 
     @Test
     void addressThatKeepsFailingIsSlowedDownBeforeItsChecksRun() {

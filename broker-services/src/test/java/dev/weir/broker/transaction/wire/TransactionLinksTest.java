@@ -10,6 +10,7 @@ import dev.weir.broker.net.PeerClient;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.replica.core.ParticipantRegistration;
 import dev.weir.replica.core.TransactionMessage;
+import dev.weir.time.Clock;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -43,7 +44,9 @@ class TransactionLinksTest {
     private long nowMs;
     private final TransactionLinks links =
             new TransactionLinks(
-                    1, new PeerClient(_ -> Optional.of(new FakeChannel())), () -> nowMs);
+                    1,
+                    new PeerClient(_ -> Optional.of(new FakeChannel())),
+                    Clock.of(() -> nowMs * 1_000_000, () -> 0));
 
     @Test
     void messagesWaitForTheStreamUpToALimit() {
