@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.time.Scheduler;
 import dev.weir.broker.admin.EffectiveConfigs;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
@@ -23,7 +22,7 @@ import dev.weir.broker.status.ResourceOwnerMonitor;
 import dev.weir.broker.status.TrafficSampler;
 import dev.weir.broker.status.wire.PeerPinger;
 import dev.weir.diskspace.DiskSpace;
-import dev.weir.mailbox.StreamTimer;
+import dev.weir.time.Scheduler;
 
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -46,11 +45,11 @@ record ClusterStatusWiring(
         var disks = new DiskSpaceReader(directories(dependencies.config()));
         var reporter = localReporter(dependencies, disks, peers, timers);
         var collector = new ClusterStatusCollector(reporter, peers, metadata, offsets, timers);
-        var owners = new ResourceOwnerMonitor(dependencies.resourceUsage());
+        var owners = new ResourceOwnerMonitor(dependencies.node().resourceUsage());
         owners.start(timers);
-        dependencies.problems().addSource(owners::problem);
-        var limits = new LimitMonitor(dependencies.resourceUsage());
-        dependencies.problems().addSource(limits::problem);
+        dependencies.node().problems().addSource(owners::problem);
+        var limits = new LimitMonitor(dependencies.node().resourceUsage());
+        dependencies.node().problems().addSource(limits::problem);
         NodeGauges.registerLimits(dependencies.metrics(), limits);
         var shortages =
                 new DiskShortageMonitor(
@@ -58,7 +57,7 @@ record ClusterStatusWiring(
                         dependencies.config().metadataDir(),
                         DiskSpace::of);
         shortages.start(timers);
-        dependencies.problems().addSource(shortages::problem);
+        dependencies.node().problems().addSource(shortages::problem);
         if (dependencies.config().find(BrokerConfigKey.TLS_DIR) != null) {
             // Without TLS there are no users to protect from each other.
             limitDiskShares(dependencies, timers);
@@ -81,9 +80,8 @@ record ClusterStatusWiring(
                 new ClusterStatusService(metadata, access, collector, peers), health, incidents);
     }
 
-    private static void limitDiskShares(
-            ServiceWiring.Dependencies dependencies, Scheduler timers) {
-        var directories = dependencies.directories();
+    private static void limitDiskShares(ServiceWiring.Dependencies dependencies, Scheduler timers) {
+        var directories = dependencies.storage().paths();
         var monitor =
                 new DiskShareMonitor(
                         dependencies.identity().nodeId(),
@@ -91,7 +89,7 @@ record ClusterStatusWiring(
                         dependencies.partitions(),
                         dependencies.metadata()::image);
         monitor.start(new DiskSpaceReader(List.copyOf(directories.values())), timers);
-        dependencies.problems().addSource(monitor::problem);
+        dependencies.node().problems().addSource(monitor::problem);
     }
 
     private static LocalNodeReporter localReporter(
@@ -112,13 +110,13 @@ record ClusterStatusWiring(
                 new NodeSymptomSampler(
                         new NodeSymptomSampler.Sources(
                                 dependencies.metadata(),
-                                dependencies.assignedOffset()::offset,
+                                dependencies.node().assignedOffset()::offset,
                                 dependencies.partitions(),
-                                dependencies.oldestWorkMs(),
+                                dependencies.stallMonitor()::oldestWorkMs,
                                 disks,
                                 metrics,
                                 peers,
-                                dependencies.problems()),
+                                dependencies.node().problems()),
                         timers);
         monitor.start();
         return new LocalNodeReporter(
@@ -127,13 +125,13 @@ record ClusterStatusWiring(
                 dependencies.identity().version(),
                 ManagementFactory.getRuntimeMXBean().getStartTime(),
                 dependencies.identity()::clockWarning,
-                dependencies.isGcOverloaded(),
+                dependencies.node().gc()::isOverloaded,
                 disks,
                 monitor,
                 dependencies.partitions(),
                 dependencies.groups(),
                 traffic,
-                dependencies.resourceUsage());
+                dependencies.node().resourceUsage());
     }
 
     private static List<Path> directories(BrokerConfig config) {

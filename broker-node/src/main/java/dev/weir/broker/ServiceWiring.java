@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.time.Clock;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.broker.admin.AdminServices;
 import dev.weir.broker.admin.CommandSubmitter;
@@ -10,6 +9,7 @@ import dev.weir.broker.admin.ElectionPreviewService;
 import dev.weir.broker.admin.NodeStorageService;
 import dev.weir.broker.admin.QuarantineService;
 import dev.weir.broker.admin.RetentionChangeGuard;
+import dev.weir.broker.admin.RetentionWarningMonitor;
 import dev.weir.broker.admin.SalvageService;
 import dev.weir.broker.admin.VoterChangeService;
 import dev.weir.broker.audit.AuditRecorder;
@@ -57,6 +57,7 @@ import dev.weir.broker.grpc.status.ClusterStatusGrpcHandler;
 import dev.weir.broker.grpc.transaction.TransactionGrpcHandler;
 import dev.weir.broker.kafka.KafkaAdapter;
 import dev.weir.broker.kafka.KafkaListenerContext;
+import dev.weir.broker.lifecycle.StallMonitor;
 import dev.weir.broker.limits.ApiLimits;
 import dev.weir.broker.limits.FetchMemoryLimiter;
 import dev.weir.broker.limits.ListenerMemoryBudgets;
@@ -65,8 +66,6 @@ import dev.weir.broker.limits.NodeReadiness;
 import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.QuotaEnforcer;
 import dev.weir.broker.limits.RequestResources;
-import dev.weir.broker.limits.ResourceUsageRegistry;
-import dev.weir.broker.metadata.AppliedOffsetTracker;
 import dev.weir.broker.metadata.MetadataSource;
 import dev.weir.broker.metadata.ProducerIdAllocator;
 import dev.weir.broker.metrics.NodeMetrics;
@@ -75,7 +74,6 @@ import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
 import dev.weir.broker.net.PeerChannels;
 import dev.weir.broker.net.PeerClient;
-import dev.weir.broker.problem.NodeProblemRegistry;
 import dev.weir.broker.produce.ProduceService;
 import dev.weir.broker.produce.ProducerIdService;
 import dev.weir.broker.produce.wire.UpstreamProduceStream;
@@ -101,30 +99,27 @@ import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
-import dev.weir.replica.core.FlushActivity;
 import dev.weir.replica.storage.DataDirectories;
 import dev.weir.replica.storage.PartitionRegistry;
+import dev.weir.time.Clock;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /// Creates a node's services and their gRPC and Kafka handlers, and owns the thread pools and
 /// timers that they share.
+///
+/// This is the one place where a service is added. The listeners serve every handler that is
+/// registered here.
 public final class ServiceWiring implements AutoCloseable {
 
     private static final int MIN_ADMIN_THREADS = 2;
@@ -171,35 +166,33 @@ public final class ServiceWiring implements AutoCloseable {
     ///
     /// @param metadata provides the metadata image, its history and access to the controller
     /// @param peers the connections to other nodes
-    /// @param partitions the replicas on this node
     /// @param storage the node's data directories
-    /// @param onQuarantineDiscarded runs after quarantined records have been deleted from them
-    /// @param directories the paths of the open data directories by id, the main one first
-    /// @param assignedOffset the metadata offset that has been applied to the replicas
-    /// @param flushes the running and the recent flushes of the data directories
-    /// @param oldestWorkMs the age of the oldest flush or queued task, in milliseconds
-    /// @param problems reported as findings of the cluster's health
-    /// @param resourceUsage the node's one registry, in which every limited resource registers
-    public record Dependencies(
-            BrokerConfig config,
+    record Dependencies(
+            NodeContext node,
             ServerIdentity identity,
             MetadataSource metadata,
             PeerChannels peers,
-            PartitionRegistry partitions,
             DataDirectories storage,
-            Runnable onQuarantineDiscarded,
-            Map<UUID, Path> directories,
-            AppliedOffsetTracker assignedOffset,
-            Supplier<FlushActivity> flushes,
-            LongSupplier oldestWorkMs,
-            NodeProblemRegistry problems,
-            ResourceUsageRegistry resourceUsage,
-            BooleanSupplier isGcOverloaded,
+            StallMonitor stallMonitor,
+            RetentionWarningMonitor retention,
             ProducerIdAllocator producerIds,
             GroupCoordinator groups,
             CoordinatorThreads coordinatorThreads,
-            AccessControl access,
-            NodeMetrics metrics) {}
+            AccessControl access) {
+
+        BrokerConfig config() {
+            return node.config();
+        }
+
+        NodeMetrics metrics() {
+            return node.metrics();
+        }
+
+        /// Returns the replicas on this node.
+        PartitionRegistry partitions() {
+            return storage.partitions();
+        }
+    }
 
     /// The memory budgets of both listeners. Forwarded requests have their own budgets, so that two
     /// nodes that forward to each other cannot deadlock.
@@ -237,7 +230,7 @@ public final class ServiceWiring implements AutoCloseable {
     ///
     /// @param limits the limits for each request or stream
     /// @param budgets the memory limits for all requests together
-    public ServiceWiring(ApiLimits limits, Budgets budgets, Dependencies dependencies) {
+    ServiceWiring(ApiLimits limits, Budgets budgets, Dependencies dependencies) {
         this.budgets = budgets;
         metrics = dependencies.metrics();
         workers =
@@ -288,7 +281,7 @@ public final class ServiceWiring implements AutoCloseable {
         adminServices =
                 AdminServices.of(
                         dependencies.metadata(),
-                        dependencies.assignedOffset(),
+                        dependencies.node().assignedOffset(),
                         access,
                         limits,
                         configs,
@@ -319,7 +312,7 @@ public final class ServiceWiring implements AutoCloseable {
 
         var clusterStatus = wireStatus(groups.router());
         var submitter =
-                new CommandSubmitter(dependencies.metadata(), dependencies.assignedOffset());
+                new CommandSubmitter(dependencies.metadata(), dependencies.node().assignedOffset());
         auditTopic = new AuditTopic(nodeId, submitter, produce);
         var audit = new AuditService(dependencies.metadata(), access, fetch, resources);
         services.add(new AuditGrpcHandler(audit, calls("status")).bindService());
@@ -458,7 +451,8 @@ public final class ServiceWiring implements AutoCloseable {
                                         dependencies.metadata().image(), topic.topicId()),
                         dependencies.config().get(BrokerConfigKey.TRANSACTION_MAX_TIMEOUT_MS),
                         workers,
-                        Clock.SYSTEM, timers);
+                        Clock.SYSTEM,
+                        timers);
         var unary = new TransactionAdminGrpcHandler(transactions.service(), calls("transaction"));
         services.add(
                 TransactionServiceGrpc.bindService(
@@ -485,7 +479,7 @@ public final class ServiceWiring implements AutoCloseable {
                         access,
                         peers,
                         dependencies.storage().quarantine(),
-                        dependencies.onQuarantineDiscarded());
+                        dependencies.retention()::checkQuarantine);
         var deletions = new RetentionChangeGuard(metadata, access, configs, adminServices, storage);
         var salvage =
                 new SalvageService(
@@ -527,7 +521,7 @@ public final class ServiceWiring implements AutoCloseable {
                         electionPreviews,
                         configs,
                         admin,
-                        dependencies.flushes(),
+                        dependencies.storage()::flushActivity,
                         dependencies.identity()::clockWarning);
         serveOnBothListeners(
                 new ExplainGrpcHandler(explain, status.health(), calls("explain")).bindService());
@@ -546,7 +540,7 @@ public final class ServiceWiring implements AutoCloseable {
 
     private ReassignmentService wireReassignments(
             CommandSubmitter submitter, OutageStartTracker outages) {
-        var local = new LocalUsageSource(dependencies.partitions(), dependencies.directories());
+        var local = new LocalUsageSource(dependencies.partitions(), dependencies.storage().paths());
         var usage = new ClusterUsageCollector(nodeId, local, peers, outages, admin);
         var reassignments = new ReassignmentService(access, submitter, usage);
         var decommissions =

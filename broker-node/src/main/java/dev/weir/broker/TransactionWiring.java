@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
-import dev.weir.time.Clock;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.coordinator.CoordinatorRouter;
 import dev.weir.broker.group.GroupCoordinator;
@@ -17,10 +16,10 @@ import dev.weir.broker.transaction.TransactionMonitor;
 import dev.weir.broker.transaction.TransactionService;
 import dev.weir.broker.transaction.core.TransactionSettings;
 import dev.weir.broker.transaction.wire.TransactionLinks;
-import dev.weir.mailbox.StreamTimer;
 import dev.weir.metadata.watch.ImageSubscription;
 import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.TransactionMessage;
+import dev.weir.time.Clock;
 
 import io.grpc.ServerServiceDefinition;
 
@@ -58,9 +57,10 @@ final class TransactionWiring implements AutoCloseable {
                                 TransactionSettings.MAX_EPOCH,
                                 MemoryLimits.forTransactionShard()),
                         this::sendToParticipants,
-                        new TransactionMonitor(dependencies.metrics(), dependencies.problems()));
-        dependencies.resourceUsage().register(coordinator::usage);
-        dependencies.resourceUsage().register(coordinator::fullestPartition);
+                        new TransactionMonitor(
+                                dependencies.metrics(), dependencies.node().problems()));
+        dependencies.node().resourceUsage().register(coordinator::usage);
+        dependencies.node().resourceUsage().register(coordinator::fullestPartition);
         var recipients =
                 new TransactionMessageRouter.Recipients(
                         coordinator::onMessage,

@@ -2,8 +2,9 @@
 
 /// Assembles a node from its components and controls their startup and shutdown order.
 ///
-/// [BrokerNode] owns all components, [ServiceWiring] creates the services and their handlers, and
-/// [NodeListeners] opens the ports. The broker's logic is in the subpackages.
+/// [BrokerNode] runs the startup phases: [StoragePhase], [MetadataPhase], [ReplicationPhase],
+/// [ServicePhase], [ListenerPhase] and [RegistrationPhase]. [ServiceWiring] creates the services
+/// and their handlers. The broker's logic is in the subpackages.
 @NullMarked
 package dev.weir.broker;
 

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.ShutdownSequence.Component;
+import dev.weir.broker.audit.AuditRecorder;
+import dev.weir.broker.config.BrokerConfig;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.lifecycle.GcMonitor;
+import dev.weir.broker.limits.NodeReadiness;
+import dev.weir.broker.limits.ResourceUsageRegistry;
+import dev.weir.broker.metadata.AppliedOffsetTracker;
+import dev.weir.broker.metrics.NodeMetrics;
+import dev.weir.broker.problem.NodeProblemRegistry;
+import dev.weir.broker.tls.CertificateMonitor;
+import dev.weir.broker.tls.NodeTls;
+import dev.weir.metadata.HaltCallback;
+
+import org.jspecify.annotations.Nullable;
+
+/// The configuration of a node, and the registries that all phases of its startup share.
+///
+/// The components are thread-safe, except for `shutdown`.
+///
+/// @param halt called on a fatal error after which the node must not continue
+/// @param tls the node's certificates; null without `tls.dir`
+/// @param assignedOffset the metadata offset that has been applied to the replicas
+/// @param problems reported as findings of the cluster's health
+/// @param resourceUsage the registry in which every limited resource registers
+/// @param shutdown receives each component as soon as it is open, so that it is also closed if a
+///   later step of the startup fails
+record NodeContext(
+        BrokerConfig config,
+        HaltCallback halt,
+        @Nullable NodeTls tls,
+        AuditRecorder audit,
+        NodeReadiness readiness,
+        NodeMetrics metrics,
+        AppliedOffsetTracker assignedOffset,
+        NodeProblemRegistry problems,
+        ResourceUsageRegistry resourceUsage,
+        GcMonitor gc,
+        ServiceWiring.Budgets budgets,
+        ShutdownSequence shutdown) {
+
+    /// Loads the certificates and divides the memory into budgets.
+    static NodeContext create(BrokerConfig config, HaltCallback halt) {
+        var metrics = new NodeMetrics();
+        var resourceUsage = new ResourceUsageRegistry();
+        var gc = new GcMonitor();
+        var tls = config.find(BrokerConfigKey.TLS_DIR) == null ? null : NodeTls.load(config);
+        var budgets =
+                MemoryLimits.of(config)
+                        .createBudgets(ComponentConfigs.maxGrpcMessageBytes(config), resourceUsage);
+        return new NodeContext(
+                config,
+                halt,
+                tls,
+                new AuditRecorder(config.nodeId()),
+                new NodeReadiness(),
+                metrics,
+                new AppliedOffsetTracker(),
+                new NodeProblemRegistry(),
+                resourceUsage,
+                gc,
+                budgets,
+                new ShutdownSequence());
+    }
+
+    /// Starts to reload the certificates and to check their expiry, if the node uses TLS.
+    void monitorCertificates() {
+        if (tls != null) {
+            var monitor = CertificateMonitor.start(tls, config, metrics, problems);
+            shutdown.add(Component.CERTIFICATES, monitor::close);
+        }
+    }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.ShutdownSequence.Component;
+import dev.weir.broker.admin.RetentionWarningMonitor;
+import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.lifecycle.BrokerLifecycleManager;
+import dev.weir.broker.lifecycle.core.BrokerLifecycle;
+import dev.weir.broker.lifecycle.core.LifecycleSettings;
+import dev.weir.broker.limits.TopicMemory;
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.metadata.ReplicaAssignmentApplier;
+import dev.weir.broker.metadata.ReplicaLimitReporter;
+import dev.weir.broker.metadata.TopicDefaultsReporter;
+import dev.weir.metadata.controller.core.ControllerCommand;
+import dev.weir.metadata.image.ClusterImage;
+import dev.weir.replica.storage.DataDirectories;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/// The last startup phase, in which the broker registers with the controller, opens its partitions,
+/// and is then unfenced. These steps continue in the background after [#start] has returned.
+record RegistrationPhase(BrokerLifecycleManager lifecycle) {
+
+    static RegistrationPhase start(
+            NodeContext node, StoragePhase storage, MetadataPhase metadata, ServicePhase services) {
+        var config = node.config();
+        var data = storage.data();
+        var source = metadata.source();
+        var joined = new CompletableFuture<BrokerLifecycleManager>();
+        var onApplied = startImageConsumers(node, data, source, services.retention());
+        var feed =
+                new ReplicaMetadataPublisher(
+                        source,
+                        fromOffset ->
+                                replicaAssigner(
+                                        node,
+                                        data,
+                                        fromOffset,
+                                        onApplied,
+                                        joined.join()::onImageApplied),
+                        node.halt());
+        node.shutdown().add(Component.METADATA_PUBLISHER, feed::close);
+        var settings =
+                LifecycleSettings.DEFAULT.withHeartbeatIntervalMs(
+                        config.get(BrokerConfigKey.BROKER_HEARTBEAT_INTERVAL_MS));
+        var joining =
+                new BrokerLifecycleManager(
+                        new BrokerLifecycle(
+                                settings,
+                                ComponentConfigs.registration(config, data.startupState())),
+                        new BrokerLifecycleManager.BrokerContext(
+                                config.nodeId(),
+                                data.startupState().incarnation(),
+                                source.gateway(),
+                                data.partitions(),
+                                node.assignedOffset()::offset,
+                                metadata.stallMonitor()::stallMs,
+                                metadata.stallMonitor()::eventLoopStallMs,
+                                () -> data.clock().anomaly().isPresent(),
+                                node.gc()::pressure,
+                                offset -> {
+                                    metadata.access().onRegistered();
+                                    data.onRegistered(offset);
+                                    feed.start(
+                                            offset, metadata.origins(), joined.join()::refuseStart);
+                                },
+                                metadata.access()::describe,
+                                reason -> node.halt().halt(reason, null)));
+        node.shutdown().add(Component.MEMBERSHIP, joining::close);
+        joined.complete(joining);
+        joining.start(storage.controllerRequests());
+        return new RegistrationPhase(joining);
+    }
+
+    /// Returns the action to run after a metadata image has been applied to the replicas.
+    private static Consumer<ClusterImage> startImageConsumers(
+            NodeContext node,
+            DataDirectories data,
+            MetadataSource source,
+            RetentionWarningMonitor retention) {
+        var reporter =
+                new TopicDefaultsReporter(
+                        source.gateway(),
+                        node.config().nodeId(),
+                        node.config().initialVoterIds(),
+                        node.config().dynamicDefaults());
+        node.shutdown().add(Component.CONFIG_REPORTER, reporter::close);
+        var limitReporter = replicaLimitReporter(node, source, data);
+        return image -> {
+            int replicas = data.partitions().all().size();
+            node.budgets()
+                    .onReplicaCount()
+                    .accept(TopicMemory.chargedReplicas(replicas, image.topics().partitionCount()));
+            limitReporter.onImage(image);
+            retention.onImage(image);
+            reporter.onImage(image);
+        };
+    }
+
+    private static ReplicaLimitReporter replicaLimitReporter(
+            NodeContext node, MetadataSource source, DataDirectories data) {
+        var report =
+                new ControllerCommand.ReportReplicaLimit(
+                        node.config().nodeId(),
+                        data.startupState().incarnation(),
+                        MemoryLimits.of(node.config()).maxReplicas());
+        var reporter = new ReplicaLimitReporter(source.gateway(), report);
+        node.shutdown().add(Component.LIMIT_REPORTER, reporter::close);
+        return reporter;
+    }
+
+    private static ReplicaAssignmentApplier replicaAssigner(
+            NodeContext node,
+            DataDirectories data,
+            long fromOffset,
+            Consumer<ClusterImage> onApplied,
+            Consumer<ClusterImage> onAssigned) {
+        return new ReplicaAssignmentApplier(
+                node.config().nodeId(),
+                node.config().dynamicDefaults(),
+                data.partitions(),
+                fromOffset,
+                image -> {
+                    onApplied.accept(image);
+                    node.assignedOffset().advance(image.offset());
+                    onAssigned.accept(image);
+                });
+    }
+}

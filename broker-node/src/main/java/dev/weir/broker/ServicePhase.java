@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.ShutdownSequence.Component;
+import dev.weir.broker.admin.CompactionProblem;
+import dev.weir.broker.admin.RetentionWarningMonitor;
+import dev.weir.broker.catalog.ServerIdentity;
+import dev.weir.broker.coordinator.CoordinatorThreads;
+import dev.weir.broker.coordinator.ShardLoadLimiter;
+import dev.weir.broker.group.GroupCoordinator;
+import dev.weir.broker.lifecycle.StallMonitor;
+import dev.weir.broker.metadata.MetadataSource;
+import dev.weir.broker.metadata.ProducerIdAllocator;
+import dev.weir.broker.metrics.NodeMetric;
+import dev.weir.broker.net.PeerChannels;
+import dev.weir.broker.security.Authorizer;
+
+import java.time.Duration;
+
+/// The startup phase that creates the coordinators and the services. A new service is added to
+/// [ServiceWiring], and needs no change here.
+///
+/// @param retention receives the metadata images from [RegistrationPhase]
+record ServicePhase(ServiceWiring wiring, RetentionWarningMonitor retention) {
+
+    static ServicePhase start(
+            NodeContext node,
+            StoragePhase storage,
+            MetadataPhase metadata,
+            ReplicationPhase replication,
+            Authorizer authorizer) {
+        var data = storage.data();
+        var source = metadata.source();
+        var stallMonitor = metadata.stallMonitor();
+        NodeGauges.register(
+                node.metrics(),
+                new NodeGauges.Sources(
+                        node.readiness(),
+                        data,
+                        source,
+                        node.assignedOffset(),
+                        stallMonitor::oldestWorkMs,
+                        node.gc()));
+        var retention = new RetentionWarningMonitor(node.config(), data, node.problems());
+        data.quarantine().setListener(retention::checkQuarantine);
+        var dependencies =
+                createDependencies(
+                        node,
+                        storage,
+                        source,
+                        replication.peers(),
+                        stallMonitor,
+                        retention,
+                        authorizer);
+        var services =
+                new ServiceWiring(
+                        ComponentConfigs.limits(node.config()), node.budgets(), dependencies);
+        node.shutdown().add(Component.SERVICES, services::close);
+        storage.transactionChannel().connect(services.transactionChannel());
+        node.audit().start(services.auditWriter());
+        node.problems().addSource(node.audit()::problem);
+        node.problems()
+                .addSource(() -> CompactionProblem.of(data.dueCompactions(), source.image()));
+        node.metrics().count(NodeMetric.AUDIT_DROPPED, node.audit()::droppedEvents);
+        NodeGauges.registerBudgets(node.metrics(), services.budgets());
+        return new ServicePhase(services, retention);
+    }
+
+    private static ServiceWiring.Dependencies createDependencies(
+            NodeContext node,
+            StoragePhase storage,
+            MetadataSource metadata,
+            PeerChannels peers,
+            StallMonitor stallMonitor,
+            RetentionWarningMonitor retention,
+            Authorizer authorizer) {
+        var config = node.config();
+        var data = storage.data();
+        var incarnation = data.startupState().incarnation();
+        var producerIds =
+                new ProducerIdAllocator(
+                        metadata.gateway(), config.nodeId(), incarnation, Duration.ofSeconds(5));
+        var groupMemory = MemoryLimits.forGroups();
+        NodeGauges.registerGroups(node.metrics(), groupMemory);
+        var coordinatorThreads =
+                new CoordinatorThreads(
+                        config.coordinatorThreads(),
+                        metadata,
+                        data.partitions(),
+                        data.clock()::mayExpire,
+                        new ShardLoadLimiter(MemoryLimits.loadedShardBytes(), node.problems()));
+        var groups =
+                new GroupCoordinator(
+                        config.nodeId(),
+                        metadata,
+                        coordinatorThreads,
+                        ComponentConfigs.groups(config),
+                        groupMemory,
+                        storage.transactionChannel());
+        node.shutdown().add(Component.GROUPS, groups::close);
+        node.resourceUsage().register(groupMemory::usage);
+        node.resourceUsage().register(groupMemory::fullestPartition);
+        new LimitWiring(config, node.resourceUsage(), metadata::image).registerStoredState(data);
+        var identity =
+                new ServerIdentity(
+                        config.clusterId(),
+                        config.nodeId(),
+                        BuildInfo.version(),
+                        BuildInfo.commit(),
+                        data.clock());
+        var access =
+                AuthorizationWiring.create(
+                        config, metadata, authorizer, node.audit(), node.metrics());
+        return new ServiceWiring.Dependencies(
+                node,
+                identity,
+                metadata,
+                peers,
+                data,
+                stallMonitor,
+                retention,
+                producerIds,
+                groups,
+                coordinatorThreads,
+                access);
+    }
+}

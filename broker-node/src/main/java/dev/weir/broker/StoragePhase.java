@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker;
+
+import dev.weir.broker.ShutdownSequence.Component;
+import dev.weir.broker.lifecycle.ControllerRequestRelay;
+import dev.weir.broker.limits.MemoryBudget;
+import dev.weir.broker.replication.DeferredReplicaLinks;
+import dev.weir.log.producer.ProducerStateBudget;
+import dev.weir.metadata.timing.PauseDetector;
+import dev.weir.replica.CatchUpThrottles;
+import dev.weir.replica.PartitionDependencies;
+import dev.weir.replica.storage.DataDirectories;
+import dev.weir.replica.storage.DirectoryDependencies;
+import dev.weir.replica.storage.DirectoryOpener;
+
+import java.util.Optional;
+
+/// The startup phase that opens the data directories.
+///
+/// Partitions send messages through three components that depend on the directories, and therefore
+/// do not exist yet. The partitions receive a relay for each, which a later phase connects.
+///
+/// @param links the relay to other replicas, connected by [ReplicationPhase]
+/// @param transactionChannel the relay to transaction coordinators, connected by [ServicePhase]
+/// @param controllerRequests the relay to the controller, connected by [RegistrationPhase]
+record StoragePhase(
+        DataDirectories data,
+        DeferredReplicaLinks links,
+        DeferredTransactionChannel transactionChannel,
+        ControllerRequestRelay controllerRequests,
+        CatchUpThrottles throttles,
+        ProducerStateBudget producerState) {
+
+    static StoragePhase start(NodeContext node, DirectoryOpener opener) {
+        var produceBudget = node.budgets().clients().produce();
+        var transactionChannel = new DeferredTransactionChannel();
+        var links = new DeferredReplicaLinks();
+        var requests = new ControllerRequestRelay();
+        var throttles = CatchUpThrottles.unlimited();
+        var producerState = MemoryLimits.forProducerState();
+        var ports =
+                new PartitionDependencies(
+                        links,
+                        requests,
+                        transactionChannel,
+                        throttles,
+                        bytes -> onReplicationBytesHeld(produceBudget, bytes),
+                        Optional.of(producerState));
+        var data =
+                DataDirectories.open(
+                        ComponentConfigs.dataDirectory(node.config()),
+                        node.config().extraDataDirs(),
+                        new DirectoryDependencies(ports, requests::directoryFailed)
+                                .withTimeoutExtension(PauseDetector.instance()::timeoutExtensionMs),
+                        opener);
+        node.shutdown().add(Component.DATA, data::close);
+        data.observeFlushes(node.metrics()::flushed);
+        return new StoragePhase(
+                data, links, transactionChannel, requests, throttles, producerState);
+    }
+
+    /// Charges the produce budget for records held for replication, or releases them if `bytes` is
+    /// negative.
+    private static void onReplicationBytesHeld(MemoryBudget budget, long bytes) {
+        if (bytes > 0) {
+            budget.charge(bytes);
+        } else if (budget.discharge(-bytes)) {
+            var _ = Thread.ofVirtual().start(() -> budget.release(0));
+        }
+    }
+}
