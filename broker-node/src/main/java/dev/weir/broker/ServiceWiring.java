@@ -24,6 +24,8 @@ import dev.weir.broker.catalog.ServerIdentity;
 import dev.weir.broker.catalog.wire.MetadataPeers;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
+import dev.weir.broker.consume.ConsumeService;
+import dev.weir.broker.consume.wire.ClientConsumeBackend;
 import dev.weir.broker.coordinator.CoordinatorThreads;
 import dev.weir.broker.explain.ExplainService;
 import dev.weir.broker.fetch.FetchService;
@@ -45,7 +47,6 @@ import dev.weir.broker.grpc.admin.ReassignmentGrpcHandler;
 import dev.weir.broker.grpc.admin.SecurityGrpcHandler;
 import dev.weir.broker.grpc.admin.TransactionAdminGrpcHandler;
 import dev.weir.broker.grpc.fetch.FetchGrpcHandler;
-import dev.weir.broker.grpc.group.ConsumeStreamFactory;
 import dev.weir.broker.grpc.group.GroupGrpcHandler;
 import dev.weir.broker.grpc.group.TransactionalOffsetGrpcHandler;
 import dev.weir.broker.grpc.produce.GrpcProduceDependencies;
@@ -422,17 +423,17 @@ public final class ServiceWiring implements AutoCloseable {
                         offsets,
                         electionPreviews::tails,
                         peers);
-        var consumeStreams =
-                new ConsumeStreamFactory(
-                        inProcessServer,
+        var consume =
+                new ConsumeService(
+                        caller -> new ClientConsumeBackend(inProcessServer.client(caller)),
+                        wireTransact(produce, groups)::openResults,
                         budgets.consumeStreams(),
                         budgets.consume(),
                         resources,
                         streams,
-                        wireTransact(produce, groups));
+                        Clock.SYSTEM);
         serveOnBothListeners(
-                new GroupGrpcHandler(groups, calls("group"), streams, consumeStreams)
-                        .bindService());
+                new GroupGrpcHandler(groups, calls("group"), streams, consume).bindService());
         internalServices.add(
                 new TransactionalOffsetGrpcHandler(groups.offsets(), calls("group")).bindService());
         return groups;

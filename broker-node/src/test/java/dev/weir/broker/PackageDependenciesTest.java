@@ -67,7 +67,9 @@ class PackageDependenciesTest {
                     "group: coordinator error limits metadata net routing security GRPC",
                     "transaction: coordinator error limits metadata metrics net problem routing"
                             + " security GRPC",
-                    "transact: error group limits metrics produce routing security transaction",
+                    "transact: error group limits metrics produce routing security transaction"
+                            + " GRPC",
+                    "consume: error fetch group limits metrics net security transact GRPC",
                     "catalog: admin coordinator error group limits metadata net security GRPC",
                     "gateway: coordinator error group limits metrics net routing security"
                             + " transaction",
@@ -80,9 +82,9 @@ class PackageDependenciesTest {
                     "health: admin explain group metadata problem security status",
                     "reassignment: admin error explain metadata net security status GRPC",
                     // Protocol adapters.
-                    "grpc: admission admin audit catalog config coordinator error explain fetch"
-                        + " group health limits metadata metrics net problem produce reassignment"
-                        + " routing security status tls transact transaction GRPC",
+                    "grpc: admission admin audit catalog config consume coordinator error explain"
+                            + " fetch group health limits metadata metrics net problem produce"
+                            + " reassignment routing security status tls transact transaction GRPC",
                     "console: admission catalog error fetch limits metadata metrics net resend"
                             + " security tls GRPC",
                     "kafka: admission admin catalog config coordinator error explain fetch gateway"

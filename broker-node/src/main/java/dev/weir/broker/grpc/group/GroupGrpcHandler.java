@@ -17,6 +17,7 @@ import dev.weir.api.v1.JoinResponse;
 import dev.weir.api.v1.ListGroupsRequest;
 import dev.weir.api.v1.ListGroupsResponse;
 import dev.weir.api.v1.PartitionRef;
+import dev.weir.broker.consume.ConsumeService;
 import dev.weir.broker.group.GroupService;
 import dev.weir.broker.group.core.GroupSummary;
 import dev.weir.broker.group.wire.GroupDescriptionMessages;
@@ -40,20 +41,20 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
     private final GroupService groups;
     private final UnaryCallExecutor unary;
     private final OpenStreamRegistry streams;
-    private final ConsumeStreamFactory consumeStreams;
+    private final ConsumeService consume;
 
     /// Creates the handler.
     ///
-    /// @param consumeStreams serves `Consume`, which is not offered to other nodes
+    /// @param consume serves `Consume`, which is not offered to other nodes
     public GroupGrpcHandler(
             GroupService groups,
             UnaryCallExecutor unary,
             OpenStreamRegistry streams,
-            ConsumeStreamFactory consumeStreams) {
+            ConsumeService consume) {
         this.groups = groups;
         this.unary = unary;
         this.streams = streams;
-        this.consumeStreams = consumeStreams;
+        this.consume = consume;
     }
 
     @Override
@@ -61,9 +62,10 @@ public final class GroupGrpcHandler extends GroupServiceGrpc.GroupServiceImplBas
             StreamObserver<ConsumeResponse> responseObserver) {
         return CallerInterceptor.caller().isForwarded()
                 ? super.consume(responseObserver)
-                : consumeStreams.open(
+                : new GrpcConsumeStream(
                         (ServerCallStreamObserver<ConsumeResponse>) responseObserver,
-                        CallerInterceptor.caller());
+                        CallerInterceptor.caller(),
+                        consume);
     }
 
     @Override

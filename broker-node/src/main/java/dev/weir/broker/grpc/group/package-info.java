@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The gRPC handlers of `GroupService`. [GroupGrpcHandler] is the entry point. [JoinStream]
-/// translates the messages of a group member. [ConsumeStream] runs a consumer on the node for
-/// clients that have only generated gRPC stubs.
+/// translates the messages of a group member. [GrpcConsumeStream] translates those of a client for
+/// which the node runs the member.
 ///
 /// These classes own only per-stream state; the coordinator owns the group's state.
 @NullMarked

@@ -6,19 +6,17 @@ import dev.weir.api.v1.TransactRequest;
 import dev.weir.api.v1.TransactResponse;
 import dev.weir.api.v1.TransactionCommit;
 import dev.weir.api.v1.TransactionEnded;
-import dev.weir.api.v1.TransactionOffsets;
 import dev.weir.api.v1.TransactionStart;
 import dev.weir.api.v1.TransactionStarted;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
-import dev.weir.broker.group.GroupApiErrors;
-import dev.weir.broker.group.wire.GroupMembershipMessages;
 import dev.weir.broker.grpc.produce.ProtoRecordBatchEncoder;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.net.TopicRefs;
 import dev.weir.broker.transact.OutputRecord;
 import dev.weir.broker.transact.SessionRequest;
 import dev.weir.broker.transact.TransactionSession;
+import dev.weir.broker.transact.wire.TransactionOffsetsProtos;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionalProducerIds;
 
@@ -39,7 +37,8 @@ public final class TransactMessages {
         return switch (request.getRequestCase()) {
             case START -> start(request.getStart());
             case WRITE -> orRefused(() -> write(request.getWrite()));
-            case OFFSETS -> orRefused(() -> offsets(request.getOffsets()));
+            case OFFSETS ->
+                    orRefused(() -> TransactionOffsetsProtos.fromProto(request.getOffsets()));
             case COMMIT -> commit(request.getCommit());
             case ABORT -> new SessionRequest.Abort();
             case REQUEST_NOT_SET ->
@@ -72,16 +71,6 @@ public final class TransactMessages {
         }
         return new SessionRequest.RepeatCommit(
                 commit.getTransactionalId(), identity("commit.producer", commit.getProducer()));
-    }
-
-    /// Converts the offsets of a transaction.
-    ///
-    /// @throws ApiException `INVALID_REQUEST`
-    public static SessionRequest.Offsets offsets(TransactionOffsets request) {
-        var offsets = GroupMembershipMessages.offsets(request.getOffsetsList());
-        offsets.forEach(each -> GroupApiErrors.requireOffset(each.offset()));
-        return new SessionRequest.Offsets(
-                request.getGroup(), request.getMemberId(), request.getMemberEpoch(), offsets);
     }
 
     /// Converts an output without copying its records. An output without records is valid.

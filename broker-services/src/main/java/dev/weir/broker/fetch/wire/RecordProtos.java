@@ -16,38 +16,28 @@ import org.jspecify.annotations.Nullable;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.function.Function;
 
 /// Converts individual records to and from protobuf messages. Stateless.
 public final class RecordProtos {
 
     private RecordProtos() {}
 
-    /// Converts a record that may still share memory with its batch.
-    public static StoredRecord of(Record record) {
-        return encode(record, bytes -> ByteString.copyFrom(bytes.duplicate()));
-    }
-
     /// Converts a record from [RecordCopies] without copying its bytes again.
-    static StoredRecord wrap(Record record) {
-        return encode(record, UnsafeByteOperations::unsafeWrap);
-    }
-
-    private static StoredRecord encode(Record record, Function<ByteBuffer, ByteString> bytes) {
+    public static StoredRecord wrap(Record record) {
         var stored =
                 StoredRecord.newBuilder()
                         .setOffset(record.offset())
                         .setTimestampMs(record.timestampMs());
         if (record.key() != null) {
-            stored.setKey(bytes.apply(record.key()));
+            stored.setKey(UnsafeByteOperations.unsafeWrap(record.key()));
         }
         if (record.value() != null) {
-            stored.setValue(bytes.apply(record.value()));
+            stored.setValue(UnsafeByteOperations.unsafeWrap(record.value()));
         }
         for (var header : record.headers()) {
             var proto = Header.newBuilder().setKey(header.key());
             if (header.value() != null) {
-                proto.setValue(bytes.apply(header.value()));
+                proto.setValue(UnsafeByteOperations.unsafeWrap(header.value()));
             }
             stored.addHeaders(proto);
         }

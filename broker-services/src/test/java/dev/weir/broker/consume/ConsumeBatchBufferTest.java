@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.grpc.group;
+package dev.weir.broker.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.broker.fetch.wire.RecordProtos;
 import dev.weir.client.ClientException;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.TopicPartition;
@@ -37,8 +38,11 @@ class ConsumeBatchBufferTest {
         int pieces = 0;
         while (!buffer.isEmpty()) {
             var chunk = buffer.next(ALL);
-            assertThat(chunk.records().getFirst().getOffset()).isEqualTo(next);
-            assertThat(chunk.records().stream().mapToLong(each -> each.getSerializedSize()).sum())
+            assertThat(chunk.records().getFirst().offset()).isEqualTo(next);
+            assertThat(
+                            chunk.records().stream()
+                                    .mapToLong(each -> RecordProtos.wrap(each).getSerializedSize())
+                                    .sum())
                     .isLessThan(ConsumeBatchBuffer.MAX_BYTES);
             next = chunk.nextOffset();
             pieces++;

@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.grpc.group;
+package dev.weir.broker.consume;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-import dev.weir.api.v1.DeliveryResult;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.error.ErrorReason;
-import dev.weir.broker.grpc.transaction.TransactMessages;
 import dev.weir.broker.transact.ResultCommitter;
+import dev.weir.broker.transact.SessionRequest;
 import dev.weir.client.ClientException;
-import dev.weir.client.Consumer;
 import dev.weir.client.TopicPartition;
 
 import org.jspecify.annotations.Nullable;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -25,7 +24,7 @@ import java.util.function.Supplier;
 /// the first of them, and fails it when the member's partitions change in a way that could count a
 /// record twice.
 ///
-/// Thread-safe. Requests arrive on gRPC threads, and the member is used on the stream's thread.
+/// Thread-safe. Requests arrive on the adapter's threads, and commits start on the stream's thread.
 final class ConsumeResults {
 
     private final Supplier<ResultCommitter> newCommitter;
@@ -64,10 +63,9 @@ final class ConsumeResults {
     /// @param lastDeliveryId the id of the latest delivery that was sent
     /// @return see [ResultCommitter#add]
     /// @throws ApiException if the result is invalid, or cannot be committed any more
-    CompletableFuture<Void> add(DeliveryResult result, long lastDeliveryId) {
-        var outputs = result.getOutputsList().stream().map(TransactMessages::write).toList();
-        return committerFor(result.getDeliveryId(), lastDeliveryId)
-                .add(result.getDeliveryId(), outputs);
+    CompletableFuture<Void> add(
+            long deliveryId, List<SessionRequest.Write> outputs, long lastDeliveryId) {
+        return committerFor(deliveryId, lastDeliveryId).add(deliveryId, outputs);
     }
 
     private synchronized ResultCommitter committerFor(long deliveryId, long lastDeliveryId) {
@@ -118,9 +116,9 @@ final class ConsumeResults {
     ///
     /// @return completes when the transaction has ended; see [#failure] for its outcome
     CompletableFuture<Void> commit(
-            Consumer member, long deliveryId, Map<TopicPartition, Long> offsets) {
+            ConsumeMember member, long deliveryId, Map<TopicPartition, Long> offsets) {
         try {
-            var request = TransactMessages.offsets(member.transactionOffsets(offsets));
+            var request = member.transactionOffsets(offsets);
             return committer().orElseThrow().commit(deliveryId, request).exceptionally(_ -> null);
         } catch (ClientException e) {
             abort(String.valueOf(e.getMessage()));

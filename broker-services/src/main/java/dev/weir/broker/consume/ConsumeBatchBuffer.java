@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.grpc.group;
+package dev.weir.broker.consume;
 
-import dev.weir.api.v1.StoredRecord;
 import dev.weir.broker.fetch.RecordCopies;
-import dev.weir.broker.fetch.wire.RecordProtos;
 import dev.weir.client.ClientException;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.TopicPartition;
@@ -36,7 +34,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
     ///
     /// @param records empty if the batches contained nothing to deliver
     /// @param nextOffset the offset to commit once the records are processed
-    record DeliveryChunk(TopicPartition partition, List<StoredRecord> records, long nextOffset) {}
+    record DeliveryChunk(TopicPartition partition, List<Record> records, long nextOffset) {}
 
     private final boolean skipCorrupt;
     private final ArrayDeque<FetchedBatch> batches = new ArrayDeque<>();
@@ -80,7 +78,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
     ///   buffer
     DeliveryChunk next(int maxRecords) {
         var partition = batches.getFirst().partition();
-        var records = new ArrayList<StoredRecord>();
+        var records = new ArrayList<Record>();
         long bytes = 0;
         long nextOffset = batches.getFirst().fromOffset();
         while (!batches.isEmpty() && batches.getFirst().partition().equals(partition)) {
@@ -94,7 +92,7 @@ final class ConsumeBatchBuffer implements AutoCloseable {
                         stopAt(nextOffset);
                         return new DeliveryChunk(partition, records, nextOffset);
                     }
-                    records.add(RecordProtos.of(record));
+                    records.add(RecordCopies.copy(record, Integer.MAX_VALUE));
                     bytes += size;
                     nextOffset = record.offset() + 1;
                     batch.advance();

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.grpc.group;
+package dev.weir.broker.consume;
 
-import dev.weir.api.v1.ConsumeRequest;
-import dev.weir.api.v1.ConsumeResponse;
-import dev.weir.api.v1.DeliveryResult;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
+import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.error.Failures;
 import dev.weir.broker.error.InternalErrors;
 import dev.weir.broker.error.StreamErrors;
@@ -14,17 +12,13 @@ import dev.weir.broker.limits.OpenStreamRegistry;
 import dev.weir.broker.limits.Throttle;
 import dev.weir.broker.net.ApiErrorMapper;
 import dev.weir.broker.security.RequestContext;
+import dev.weir.broker.transact.SessionRequest;
 import dev.weir.client.ClientException;
-import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerRebalanceListener;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
-import dev.weir.client.WeirClient;
 import dev.weir.metadata.security.QuotaKey;
-
-import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
 
 import org.jspecify.annotations.Nullable;
 
@@ -42,11 +36,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
-/// Handles one `Consume` gRPC stream, which lets a client consume in a group without Weir's client
-/// library. The node runs the group member on the client's behalf: it fetches records, delivers
-/// them, and commits the offsets that the client reports as processed.
+/// Runs a consumer group member on behalf of one client. The stream fetches records, delivers them,
+/// and commits the offsets that the client reports as processed.
 ///
 /// ```
 ///   poll ─▶ delivery ─▶ client ─▶ processed ─▶ commit
@@ -60,23 +54,48 @@ import java.util.function.Predicate;
 /// ([ConsumeResults]). A result cannot be split by partition, so the stream then ends with
 /// `TRANSACTION_ABORTED` whenever it gives up a partition that has uncommitted deliveries.
 ///
-/// All work runs on the stream's own virtual thread. gRPC threads only record events and wake it.
-final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamRegistry.Stream {
+/// Thread-safe. All blocking work runs on the stream's own virtual thread, which the public methods
+/// wake. The adapter passes one request for each [Responder#requestNext], and does not call
+/// [#onProcessed], [#onResult] and [#halfClose] concurrently.
+public final class ConsumeStream implements OpenStreamRegistry.Stream {
+
+    /// The transport of a stream's responses. Its methods must not block. [#requestNext] can be
+    /// called on any thread at any time, and the others are called one at a time.
+    public interface Responder {
+
+        /// Returns whether the transport has sent the earlier deliveries. If not, it calls
+        /// [ConsumeStream#onTransportReady] when it has.
+        boolean isReady();
+
+        /// Returns whether the client has cancelled the stream or disconnected.
+        boolean isCancelled();
+
+        /// Lets the client send one more request.
+        void requestNext();
+
+        /// Encodes and sends a delivery.
+        ///
+        /// @param chargeQuota must be called before sending, with the encoded size in bytes
+        void send(ConsumeDelivery delivery, LongConsumer chargeQuota);
+
+        /// Ends the stream; normally if `error` is null. Called at most once.
+        void end(@Nullable ApiError error);
+    }
 
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
     private static final long SIGNAL_WAIT_MS = 100;
 
-    private record Delivery(long id, TopicPartition partition, long nextOffset) {}
+    private record SentDelivery(long id, TopicPartition partition, long nextOffset) {}
 
     /// The reason for ending the stream.
     ///
     /// @param error empty if the client ended it, or the group has reached the end offsets
     private record EndReason(Optional<ApiError> error) {}
 
-    private final ConsumeStreamFactory streams;
+    private final ConsumeService service;
     private final RequestContext caller;
-    private final ServerCallStreamObserver<ConsumeResponse> call;
+    private final Responder responder;
     private final ConsumeOptions options;
 
     /// The highest delivery id that the client has processed. Like `end`, it is written by other
@@ -85,7 +104,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
 
     private final AtomicReference<@Nullable EndReason> end = new AtomicReference<>();
     private final Semaphore signal = new Semaphore(0);
-    private volatile @Nullable Consumer consumer;
+    private volatile @Nullable ConsumeMember joinedMember;
 
     private final AtomicBoolean isMemoryRevoked = new AtomicBoolean();
 
@@ -95,12 +114,12 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
 
     private final Throttle throttle;
     private final ConsumeBatchBuffer buffered;
-    private final List<Delivery> unprocessed = new ArrayList<>();
+    private final List<SentDelivery> unprocessed = new ArrayList<>();
     private final Map<TopicPartition, Long> uncommitted = new HashMap<>();
     private CompletableFuture<Void> commit = CompletableFuture.completedFuture(null);
     private final ConsumeResults results;
 
-    /// Completes when the latest result has been taken in. Accessed only by gRPC's events.
+    /// Completes when the latest result is accepted or rejected. Not used by the stream's thread.
     private CompletableFuture<Void> admission = CompletableFuture.completedFuture(null);
 
     /// The delivery id up to which offsets have been moved to `uncommitted`.
@@ -116,97 +135,116 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     private @Nullable ConsumeEndOffsets endOffsets;
 
     ConsumeStream(
-            ConsumeStreamFactory streams,
+            ConsumeService service,
             RequestContext caller,
-            ServerCallStreamObserver<ConsumeResponse> call,
-            ConsumeOptions options) {
-        this.streams = streams;
+            ConsumeOptions options,
+            Responder responder) {
+        this.service = service;
         this.caller = caller;
-        this.call = call;
+        this.responder = responder;
         this.options = options;
-        this.memory = streams.largeBatches().lease(caller.owner(), this::revokeMemory);
+        this.memory = service.largeBatches.lease(caller.owner(), this::revokeMemory);
         this.throttle =
-                streams.resources()
+                service.resources
                         .quotas()
                         .throttle(QuotaKey.CONSUMER_BYTE_RATE, caller, options.config().clientId());
         this.results =
                 new ConsumeResults(
                         () ->
-                                streams.transactions()
-                                        .openResults(
-                                                caller,
-                                                options.config().groupId(),
-                                                options.config().clientId()));
+                                service.committers.open(
+                                        caller,
+                                        options.config().groupId(),
+                                        options.config().clientId()));
         this.buffered = new ConsumeBatchBuffer(options.config().reader().skipCorrupt());
     }
 
-    @Override
-    public void onNext(ConsumeRequest request) {
-        try {
-            switch (request.getRequestCase()) {
-                case START ->
-                        throw new ApiException(
-                                ApiError.badField("start", "must be sent only once"));
-                case PROCESSED -> {
-                    results.onProcessed();
-                    onProcessed(request.getProcessed());
-                    call.request(1);
-                }
-                case RESULT -> onResult(request.getResult());
-                case REQUEST_NOT_SET ->
-                        throw new ApiException(
-                                ApiError.badField("request", "must be start, processed or result"));
-            }
-        } catch (ApiException e) {
-            end(Optional.of(e.error()));
+    /// Starts the stream's thread and asks for the next request. If the client's share of the
+    /// read-ahead memory is exhausted, ends the stream with `NODE_OVERLOADED` instead.
+    public void start() {
+        if (service.tryRun(this, caller)) {
+            responder.requestNext();
+        } else {
+            sendError(
+                    ApiError.of(
+                            ErrorReason.NODE_OVERLOADED,
+                            "the node has no memory for another Consume stream; connect to another"
+                                    + " node"));
         }
     }
 
-    private void onProcessed(long deliveryId) {
+    /// Reports that the client has processed all deliveries up to and including `deliveryId`. Ends
+    /// the stream with `INVALID_REQUEST` if the client has sent a result before.
+    public void onProcessed(long deliveryId) {
+        try {
+            results.onProcessed();
+            markProcessed(deliveryId);
+            responder.requestNext();
+        } catch (ApiException e) {
+            fail(e.error());
+        }
+    }
+
+    /// Adds the result of all deliveries up to and including `deliveryId`. The outputs are written
+    /// in one transaction with the offsets of those deliveries.
+    ///
+    /// Ends the stream with `INVALID_REQUEST` if the client has used [#onProcessed], or if the
+    /// delivery has not been sent or already has a result.
+    public void onResult(long deliveryId, List<SessionRequest.Write> outputs) {
+        try {
+            admission =
+                    results.add(deliveryId, outputs, lastDeliveryId)
+                            .handle(
+                                    (_, failure) -> {
+                                        onResultAdded(deliveryId, failure);
+                                        return null;
+                                    });
+        } catch (ApiException e) {
+            fail(e.error());
+        }
+    }
+
+    /// Reads no further request unless the result was accepted, because a later result would commit
+    /// the offsets of this one.
+    private void onResultAdded(long deliveryId, @Nullable Throwable failure) {
+        if (failure == null) {
+            markProcessed(deliveryId);
+            results.whenReady(responder::requestNext);
+        } else {
+            fail(Failures.toError("the Consume stream", failure));
+        }
+    }
+
+    private void markProcessed(long deliveryId) {
         lastProcessedId.accumulateAndGet(deliveryId, Math::max);
         wake();
     }
 
-    /// Reads no further request unless the result is accepted, because a later result would commit
-    /// the offsets of this one.
-    private void onResult(DeliveryResult result) {
-        long deliveryId = result.getDeliveryId();
-        admission =
-                results.add(result, lastDeliveryId)
-                        .handle(
-                                (_, failure) -> {
-                                    if (failure == null) {
-                                        onProcessed(deliveryId);
-                                        results.whenReady(() -> call.request(1));
-                                    } else {
-                                        end(
-                                                Optional.of(
-                                                        Failures.toError(
-                                                                "the Consume stream", failure)));
-                                    }
-                                    return null;
-                                });
-    }
-
-    @Override
-    public void onError(Throwable cancelled) {
-        cancel();
+    /// Reports that [Responder#isReady] may have become true.
+    public void onTransportReady() {
+        wake();
     }
 
     /// Ends the stream after its client has gone, and aborts its open transaction at once.
-    void cancel() {
+    public void cancel() {
         results.abort("the stream was cancelled");
         end(Optional.empty());
     }
 
-    @Override
-    public void onCompleted() {
+    /// Reports that the client sends no more requests. The stream commits the processed deliveries
+    /// and then ends normally.
+    public void halfClose() {
         var _ = admission.thenRun(() -> end(Optional.empty()));
+    }
+
+    /// Makes the stream commit the processed deliveries and then end with `error`. Does nothing if
+    /// the stream is already ending.
+    public void fail(ApiError error) {
+        end(Optional.of(error));
     }
 
     @Override
     public void stop() {
-        end(Optional.of(StreamErrors.stopping()));
+        fail(StreamErrors.stopping());
     }
 
     private void end(Optional<ApiError> error) {
@@ -216,9 +254,9 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
 
     /// Wakes the stream's thread, for example when the transport becomes ready or a request
     /// arrives.
-    void wake() {
+    private void wake() {
         signal.release();
-        var polling = consumer;
+        var polling = joinedMember;
         if (polling != null) {
             polling.wakeup();
         }
@@ -232,8 +270,8 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     /// Runs the stream until it ends. Called on the stream's own thread.
     void run() {
         EndReason reason;
-        try (var client = streams.client(caller)) {
-            reason = consume(client);
+        try (var backend = service.backends.apply(caller)) {
+            reason = consume(backend);
         } catch (ClientException e) {
             reason = new EndReason(Optional.of(ApiErrorMapper.toError(e)));
         } catch (RuntimeException | Error e) {
@@ -242,26 +280,25 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
                             Optional.of(InternalErrors.logAndConvert("the Consume stream", e)));
         }
         results.abort("the stream has ended");
-        if (call.isCancelled()) {
-            return;
-        }
-        if (reason.error().isPresent()) {
-            streams.recordRejection(caller, reason.error().get());
-            call.onError(ApiErrorMapper.toException(reason.error().get()));
-        } else {
-            call.onCompleted();
+        if (!responder.isCancelled()) {
+            reason.error().ifPresentOrElse(this::sendError, () -> responder.end(null));
         }
     }
 
-    private EndReason consume(WeirClient client) {
+    private void sendError(ApiError error) {
+        service.recordRejection(caller, error);
+        responder.end(error);
+    }
+
+    private EndReason consume(ConsumeBackend backend) {
         if (options.untilEnd()) {
-            endOffsets = new ConsumeEndOffsets(client, options.config());
+            endOffsets = new ConsumeEndOffsets(backend, options.config(), service.clock);
             if (endOffsets.checkReached()) {
                 return new EndReason(Optional.empty());
             }
         }
-        var member = client.consumer(options.config(), new RebalanceHandler());
-        consumer = member;
+        var member = backend.join(options.config(), new RebalanceHandler());
+        joinedMember = member;
         try (buffered;
                 memory;
                 throttle) {
@@ -276,7 +313,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         }
     }
 
-    private EndReason serve(Consumer member) {
+    private EndReason serve(ConsumeMember member) {
         while (true) {
             var endReason = end.get();
             commitProcessed(member);
@@ -333,20 +370,20 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         return endOffsets == null ? POLL_TIMEOUT : ConsumeEndOffsets.CHECK_INTERVAL;
     }
 
-    private Optional<FetchedBatch> poll(Consumer member, Duration timeout) {
+    private Optional<FetchedBatch> poll(ConsumeMember member, Duration timeout) {
         return member.pollBatch(timeout)
                 .filter(batch -> endOffsets == null || endOffsets.admit(member, batch));
     }
 
     private boolean canDeliver() {
         return unprocessed.size() < options.maxDeliveries()
-                && call.isReady()
+                && responder.isReady()
                 && throttle.tryAdmit(this::wake);
     }
 
     /// Waits for a batch, then adds those that are already available, so that small batches share a
     /// delivery.
-    private void pollBatches(Consumer member) {
+    private void pollBatches(ConsumeMember member) {
         var next = poll(member, pollTimeout());
         memory.release();
         while (next.isPresent()) {
@@ -365,7 +402,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     }
 
     /// Frees every batch that has been read and not delivered. They are read again after a resume.
-    private void dropReadAhead(Consumer member) {
+    private void dropReadAhead(ConsumeMember member) {
         var undelivered = buffered.clear();
         for (var partition : member.assignment()) {
             var first = undelivered.get(partition);
@@ -377,7 +414,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         memory.release();
     }
 
-    private Optional<FetchedBatch> pollWithoutWaiting(Consumer member) {
+    private Optional<FetchedBatch> pollWithoutWaiting(ConsumeMember member) {
         try {
             return poll(member, Duration.ZERO);
         } catch (ClientException.CorruptBatch _) {
@@ -394,16 +431,9 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         }
         long deliveryId = lastDeliveryId + 1;
         lastDeliveryId = deliveryId;
-        unprocessed.add(new Delivery(deliveryId, partition, next.nextOffset()));
-        var delivery =
-                ConsumeResponse.newBuilder()
-                        .setDeliveryId(deliveryId)
-                        .setTopic(partition.topic())
-                        .setPartition(partition.partition())
-                        .addAllRecords(next.records())
-                        .build();
-        throttle.charge(delivery.getSerializedSize());
-        call.onNext(delivery);
+        unprocessed.add(new SentDelivery(deliveryId, partition, next.nextOffset()));
+        responder.send(
+                new ConsumeDelivery(deliveryId, partition, next.records()), throttle::charge);
     }
 
     /// Commits past offsets that have nothing to deliver, such as markers and aborted records:
@@ -412,28 +442,29 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     private void skipTo(TopicPartition partition, long nextOffset) {
         for (int i = unprocessed.size() - 1; i >= 0; i--) {
             if (unprocessed.get(i).partition().equals(partition)) {
-                unprocessed.set(i, new Delivery(unprocessed.get(i).id(), partition, nextOffset));
+                unprocessed.set(
+                        i, new SentDelivery(unprocessed.get(i).id(), partition, nextOffset));
                 return;
             }
         }
         uncommitted.put(partition, nextOffset);
     }
 
-    private void countSkips(Consumer member) {
+    private void countSkips(ConsumeMember member) {
         long skips = member.skippedBatches() + buffered.skippedBatches();
         if (skips > countedSkips) {
-            streams.recordSkipped(caller, skips - countedSkips);
+            service.resources.meters(caller).skipped(skips - countedSkips);
             countedSkips = skips;
         }
     }
 
     /// Waits, up to the revocation timeout, for the client to process its deliveries from the
     /// matching partitions, and commits their offsets.
-    private void awaitAndCommit(Consumer member, Predicate<TopicPartition> partitions) {
-        long deadlineNs = System.nanoTime() + options.revocationTimeout().toNanos();
+    private void awaitAndCommit(ConsumeMember member, Predicate<TopicPartition> partitions) {
+        long deadlineNs = service.clock.monotonicNs() + options.revocationTimeout().toNanos();
         commitProcessed(member);
         while (unprocessed.stream().anyMatch(each -> partitions.test(each.partition()))
-                && System.nanoTime() - deadlineNs < 0
+                && service.clock.monotonicNs() - deadlineNs < 0
                 && end.get() == null
                 && results.failure().isEmpty()) {
             var _ = awaitSignal();
@@ -443,7 +474,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
     }
 
     /// Commits the offsets that [#commitProcessed] has recorded, and waits for the result.
-    private void commitRemaining(Consumer member) {
+    private void commitRemaining(ConsumeMember member) {
         if (results.isUsed()) {
             commit.exceptionally(_ -> null).join();
             startCommit(member);
@@ -455,7 +486,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
 
     /// Records the offsets that the client has processed, and commits them unless a commit is in
     /// flight.
-    private void commitProcessed(Consumer member) {
+    private void commitProcessed(ConsumeMember member) {
         long processedId = lastProcessedId.get();
         while (!unprocessed.isEmpty() && unprocessed.getFirst().id() <= processedId) {
             var next = unprocessed.removeFirst();
@@ -467,7 +498,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         }
     }
 
-    private void startCommit(Consumer member) {
+    private void startCommit(ConsumeMember member) {
         if (uncommitted.isEmpty()) {
             return;
         }
@@ -484,7 +515,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
         var _ = commit.whenComplete((_, _) -> wake());
     }
 
-    private Map<TopicPartition, Long> takeUncommitted(Consumer member) {
+    private Map<TopicPartition, Long> takeUncommitted(ConsumeMember member) {
         var offsets = new HashMap<>(uncommitted);
         offsets.keySet().retainAll(member.assignment());
         uncommitted.clear();
@@ -495,7 +526,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
 
         @Override
         public void onPartitionsAssigned(Set<TopicPartition> partitions) {
-            var member = consumer;
+            var member = joinedMember;
             if (member != null && isPaused) {
                 member.pause(partitions);
             }
@@ -503,7 +534,7 @@ final class ConsumeStream implements StreamObserver<ConsumeRequest>, OpenStreamR
 
         @Override
         public void onPartitionsRevoked(Set<TopicPartition> partitions) {
-            var member = consumer;
+            var member = joinedMember;
             if (member == null) {
                 return;
             }

@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.weir.broker.grpc.group;
+package dev.weir.broker.consume;
 
 import com.google.re2j.Pattern;
 
-import dev.weir.client.Admin;
 import dev.weir.client.ClientException;
-import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.FetchedBatch;
-import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.client.TopicListing;
 import dev.weir.client.TopicPartition;
-import dev.weir.client.WeirClient;
+import dev.weir.time.Clock;
 
 import java.time.Duration;
 import java.util.HashMap;
@@ -35,40 +31,40 @@ final class ConsumeEndOffsets {
     /// The minimum time between two lookups of the committed offsets.
     static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
 
-    private final WeirClient client;
+    private final ConsumeBackend backend;
+    private final Clock clock;
     private final ConsumerConfig config;
 
     /// The targets, exclusive, that the group is not yet known to have committed.
     private final Map<TopicPartition, Long> targets;
 
     private final Map<TopicPartition, Long> limits;
-    private long checkAtNs = System.nanoTime();
+    private long checkAtNs;
 
     /// Looks up the end offsets of all partitions that `config` subscribes to.
-    ConsumeEndOffsets(WeirClient client, ConsumerConfig config) {
-        this.client = client;
+    ConsumeEndOffsets(ConsumeBackend backend, ConsumerConfig config, Clock clock) {
+        this.backend = backend;
         this.config = config;
-        try (var reader = client.reader(ReaderConfig.DEFAULT)) {
-            targets = new HashMap<>(reader.endOffsets(partitions(client.admin(), config)));
-            limits = reader.endOffsets(partitions(client.admin(), config));
+        this.clock = clock;
+        checkAtNs = clock.monotonicNs();
+        try (var reader = backend.openOffsetReader()) {
+            targets = new HashMap<>(reader.endOffsets(partitions(backend, config)));
+            limits = reader.endOffsets(partitions(backend, config));
         }
     }
 
-    private static List<TopicPartition> partitions(Admin admin, ConsumerConfig config) {
+    private static List<TopicPartition> partitions(ConsumeBackend backend, ConsumerConfig config) {
         var topics = new HashSet<>(config.topics());
         if (config.topicPattern() != null) {
-            // ConsumeOptions has checked the size limits of the pattern.
+            // The size of the pattern was checked when the subscription was parsed.
             var pattern = Pattern.compile(config.topicPattern());
-            admin.listTopics().stream()
-                    .map(TopicListing::name)
-                    .filter(pattern::matches)
-                    .forEach(topics::add);
+            backend.topics().stream().filter(pattern::matches).forEach(topics::add);
         }
-        return topics.stream().flatMap(topic -> admin.partitionsFor(topic).stream()).toList();
+        return topics.stream().flatMap(topic -> backend.partitions(topic).stream()).toList();
     }
 
     /// Returns the assigned partitions that the member has not read up to their limits.
-    List<TopicPartition> readable(Consumer member) {
+    List<TopicPartition> readable(ConsumeMember member) {
         return member.assignment().stream()
                 .filter(each -> member.position(each).orElse(-1) < limit(each))
                 .toList();
@@ -76,7 +72,7 @@ final class ConsumeEndOffsets {
 
     /// Returns whether a polled batch is below its partition's limit, and pauses the partition at
     /// the limit. A high watermark never lies inside a batch.
-    boolean admit(Consumer member, FetchedBatch fetched) {
+    boolean admit(ConsumeMember member, FetchedBatch fetched) {
         var partition = fetched.partition();
         long limit = limit(partition);
         boolean isBelowLimit = fetched.batch().baseOffset() < limit;
@@ -96,7 +92,7 @@ final class ConsumeEndOffsets {
 
     /// Returns whether [#CHECK_INTERVAL] has passed since the last [#checkReached].
     boolean isCheckDue() {
-        return System.nanoTime() - checkAtNs >= 0;
+        return clock.monotonicNs() - checkAtNs >= 0;
     }
 
     /// Queries the cluster, and returns whether the group has reached all targets.
@@ -108,13 +104,13 @@ final class ConsumeEndOffsets {
                             each -> committed.getOrDefault(each.getKey(), -1L) >= each.getValue());
             adjustToLogs();
         }
-        checkAtNs = System.nanoTime() + CHECK_INTERVAL.toNanos();
+        checkAtNs = clock.monotonicNs() + CHECK_INTERVAL.toNanos();
         return targets.isEmpty();
     }
 
     private Map<TopicPartition, Long> committedOffsets() {
         try {
-            return client.admin().listGroupOffsets(config.groupId(), targets.keySet());
+            return backend.committedOffsets(config.groupId(), targets.keySet());
         } catch (ClientException.Rejected e) {
             if (e.reason().equals("UNSTABLE_OFFSET_COMMIT")) {
                 return Map.of();
@@ -128,11 +124,10 @@ final class ConsumeEndOffsets {
     private void adjustToLogs() {
         // With another start position, only a commit keeps the next stream from skipping records.
         boolean startsAtEarliest = StartPosition.EARLIEST.equals(config.autoOffsetReset());
-        try (var reader = client.reader(ReaderConfig.DEFAULT)) {
+        try (var reader = backend.openOffsetReader()) {
             for (var partition : List.copyOf(targets.keySet())) {
                 long target = targets.merge(partition, reader.endOffset(partition), Math::min);
-                if (!startsAtEarliest
-                        || reader.offsetFor(partition, StartPosition.EARLIEST) < target) {
+                if (!startsAtEarliest || reader.startOffset(partition) < target) {
                     return;
                 }
                 targets.remove(partition);
@@ -142,7 +137,7 @@ final class ConsumeEndOffsets {
 
     /// Returns the member's positions that have reached a target without being committed, for
     /// example because there was nothing to deliver.
-    Map<TopicPartition, Long> uncommittedPositions(Consumer member) {
+    Map<TopicPartition, Long> uncommittedPositions(ConsumeMember member) {
         var positions = new HashMap<TopicPartition, Long>();
         for (var partition : member.assignment()) {
             long position = member.position(partition).orElse(-1);

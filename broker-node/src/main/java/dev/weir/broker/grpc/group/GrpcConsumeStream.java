@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.broker.grpc.group;
+
+import dev.weir.api.v1.ConsumeRequest;
+import dev.weir.api.v1.ConsumeResponse;
+import dev.weir.api.v1.ConsumeStart;
+import dev.weir.broker.consume.ConsumeDelivery;
+import dev.weir.broker.consume.ConsumeOptions;
+import dev.weir.broker.consume.ConsumeService;
+import dev.weir.broker.consume.ConsumeStream;
+import dev.weir.broker.error.ApiError;
+import dev.weir.broker.error.ApiException;
+import dev.weir.broker.fetch.wire.RecordProtos;
+import dev.weir.broker.group.wire.GroupMembershipMessages;
+import dev.weir.broker.grpc.ExpiringStream;
+import dev.weir.broker.grpc.transaction.TransactMessages;
+import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.broker.routing.wire.IsolationLevelProtos;
+import dev.weir.broker.security.RequestContext;
+import dev.weir.client.StartPosition;
+
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+
+import org.jspecify.annotations.Nullable;
+
+import java.util.function.LongConsumer;
+
+/// Translates between a `Consume` call and its [ConsumeStream], which the call's first request
+/// opens. gRPC delivers the inbound events one at a time.
+final class GrpcConsumeStream implements StreamObserver<ConsumeRequest>, ConsumeStream.Responder {
+
+    private final ServerCallStreamObserver<ConsumeResponse> call;
+    private final RequestContext caller;
+    private final ConsumeService service;
+
+    /// Null until a valid `start` request has arrived.
+    private @Nullable ConsumeStream stream;
+
+    GrpcConsumeStream(
+            ServerCallStreamObserver<ConsumeResponse> call,
+            RequestContext caller,
+            ConsumeService service) {
+        this.call = call;
+        this.caller = caller;
+        this.service = service;
+        call.setOnReadyHandler(this::onReady);
+        call.setOnCancelHandler(this::onCancelled);
+        call.disableAutoRequest();
+        call.request(1);
+    }
+
+    @Override
+    public void onNext(ConsumeRequest request) {
+        if (stream == null) {
+            open(request);
+        } else {
+            dispatch(request, stream);
+        }
+    }
+
+    private void open(ConsumeRequest request) {
+        try {
+            if (!request.hasStart()) {
+                throw new ApiException(ApiError.badField("start", "must be sent first"));
+            }
+            stream = service.openStream(caller, options(request.getStart()), this);
+            ExpiringStream.register(stream);
+            stream.start();
+        } catch (ApiException e) {
+            service.recordRejection(caller, e.error());
+            end(e.error());
+        }
+    }
+
+    private static ConsumeOptions options(ConsumeStart start) {
+        var subscription = GroupMembershipMessages.subscription(start.getSubscription());
+        return ConsumeOptions.builder(start.getGroup(), subscription)
+                .start(position(start))
+                .instanceId(start.getInstanceId())
+                .clientId(start.getClientId())
+                .isolation(IsolationLevelProtos.fromProto(start.getIsolationLevelValue()))
+                .skipCorrupt(start.getSkipCorrupt())
+                .maxRecords(start.getMaxRecords())
+                .maxDeliveries(start.getMaxDeliveries())
+                .untilEnd(start.getUntilEnd())
+                .build();
+    }
+
+    private static StartPosition position(ConsumeStart start) {
+        var position = start.getStart();
+        return switch (position.getPositionCase()) {
+            case EARLIEST, POSITION_NOT_SET -> StartPosition.EARLIEST;
+            case LATEST -> StartPosition.LATEST;
+            case TIMESTAMP_MS -> StartPosition.atTimestamp(position.getTimestampMs());
+            case OFFSET -> StartPosition.at(position.getOffset());
+        };
+    }
+
+    private static void dispatch(ConsumeRequest request, ConsumeStream stream) {
+        try {
+            switch (request.getRequestCase()) {
+                case START -> stream.fail(ApiError.badField("start", "must be sent only once"));
+                case PROCESSED -> stream.onProcessed(request.getProcessed());
+                case RESULT -> {
+                    var result = request.getResult();
+                    stream.onResult(
+                            result.getDeliveryId(),
+                            result.getOutputsList().stream().map(TransactMessages::write).toList());
+                }
+                case REQUEST_NOT_SET ->
+                        stream.fail(
+                                ApiError.badField("request", "must be start, processed or result"));
+            }
+        } catch (ApiException e) {
+            stream.fail(e.error());
+        }
+    }
+
+    @Override
+    public void onError(Throwable cancelled) {
+        onCancelled();
+    }
+
+    @Override
+    public void onCompleted() {
+        if (stream == null) {
+            call.onCompleted();
+        } else {
+            stream.halfClose();
+        }
+    }
+
+    private void onReady() {
+        if (stream != null) {
+            stream.onTransportReady();
+        }
+    }
+
+    private void onCancelled() {
+        if (stream != null) {
+            stream.cancel();
+        }
+    }
+
+    @Override
+    public boolean isReady() {
+        return call.isReady();
+    }
+
+    @Override
+    public boolean isCancelled() {
+        return call.isCancelled();
+    }
+
+    @Override
+    public void requestNext() {
+        call.request(1);
+    }
+
+    @Override
+    public void send(ConsumeDelivery delivery, LongConsumer chargeQuota) {
+        var response =
+                ConsumeResponse.newBuilder()
+                        .setDeliveryId(delivery.id())
+                        .setTopic(delivery.partition().topic())
+                        .setPartition(delivery.partition().partition())
+                        .addAllRecords(delivery.records().stream().map(RecordProtos::wrap).toList())
+                        .build();
+        chargeQuota.accept(response.getSerializedSize());
+        call.onNext(response);
+    }
+
+    @Override
+    public void end(@Nullable ApiError error) {
+        if (error == null) {
+            call.onCompleted();
+        } else {
+            call.onError(ApiErrorMapper.toException(error));
+        }
+    }
+}
