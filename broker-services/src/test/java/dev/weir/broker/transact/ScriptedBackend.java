@@ -91,8 +91,9 @@ final class ScriptedBackend implements TransactionBackend, Scheduler {
                 RequestMeters.NONE);
     }
 
-    /// Returns the calls that have not been completed, oldest first.
-    List<String> pending() {
+    /// Returns the calls that have not been completed, oldest first. The list is guarded by a lock
+    /// because, as an exception, [ScriptedTransactions] receives calls from another thread.
+    synchronized List<String> pending() {
         return pending.stream().map(Call::text).toList();
     }
 
@@ -118,12 +119,12 @@ final class ScriptedBackend implements TransactionBackend, Scheduler {
         due.forEach(Runnable::run);
     }
 
-    private CompletableFuture<Object> take(String call) {
+    private synchronized CompletableFuture<Object> take(String call) {
         assertThat(pending()).contains(call);
         return pending.remove(pending().indexOf(call)).result();
     }
 
-    private <T> CompletableFuture<T> call(String text, Class<T> type) {
+    private synchronized <T> CompletableFuture<T> call(String text, Class<T> type) {
         var result = new CompletableFuture<Object>();
         pending.add(new Call(text, result));
         return result.thenApply(type::cast);
