@@ -57,6 +57,7 @@
     <micrometer.version>1.17.2</micrometer.version>
     <!-- The version that Micrometer uses. -->
     <prometheus.version>1.7.0</prometheus.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <junit.version>5.14.4</junit.version>
     <!-- 2.51 and later need an artifact that Maven Central does not have. -->
     <errorprone.version>2.50.0</errorprone.version>
@@ -290,7 +291,12 @@
       <dependency>
         <groupId>org.slf4j</groupId>
         <artifactId>slf4j-api</artifactId>
-        <version>2.0.20</version>
+        <version>${slf4j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.slf4j</groupId>
+        <artifactId>jul-to-slf4j</artifactId>
+        <version>${slf4j.version}</version>
       </dependency>
       <dependency>
         <groupId>ch.qos.logback</groupId>

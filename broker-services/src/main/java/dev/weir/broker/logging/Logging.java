@@ -3,6 +3,8 @@ package dev.weir.broker.logging;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import org.slf4j.bridge.SLF4JBridgeHandler;
+import java.util.logging.LogManager;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -197,8 +199,15 @@ public final class Logging {
                 context.getLogger(name).setLevel(Level.INFO);
             }
         }
+        redirectJul();
+    }
+
+    /// Sends the records of `java.util.logging`, which gRPC uses, to SLF4J.
+    private static void redirectJul() {
         prepareJul();
-        JulToSlf4j.install();
+        // Removes all handlers, and sets the level of the root logger to INFO.
+        LogManager.getLogManager().reset();
+        SLF4JBridgeHandler.install();
     }
 
     /// Must run before the first use of `java.util.logging`. A no-op configuration class keeps it
