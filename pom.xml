@@ -157,6 +157,12 @@
         <version>${prometheus.version}</version>
       </dependency>
       <dependency>
+        <!-- The version that Micrometer uses. -->
+        <groupId>org.hdrhistogram</groupId>
+        <artifactId>HdrHistogram</artifactId>
+        <version>2.2.2</version>
+      </dependency>
+      <dependency>
         <groupId>dev.weir</groupId>
         <artifactId>api-proto</artifactId>
         <version>${project.version}</version>

@@ -27,6 +27,7 @@ updates:
       # These follow the versions that gRPC and Micrometer use.
       - dependency-name: "com.google.code.gson:gson"
       - dependency-name: "io.prometheus:*"
+      - dependency-name: "org.hdrhistogram:HdrHistogram"
 
   - package-ecosystem: maven
     directories:

@@ -1,32 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import org.HdrHistogram.Histogram;
 import java.util.concurrent.TimeUnit;
 
-/// A fixed-size latency histogram with a relative error below 1%.
-///
-/// The buckets are those of HdrHistogram: 128 of equal width for each power of two, and one per
-/// nanosecond below 256 ns. Thread-safe.
+/// A fixed-size latency histogram with a relative error below 1%. Thread-safe.
 final class LatencyHistogram {
 
-    private static final int SUB_BITS = 8;
-    private static final int SUB_COUNT = 1 << SUB_BITS;
-    private static final int BUCKETS = (Long.SIZE - SUB_BITS) * SUB_COUNT;
+    private static final int SIGNIFICANT_DIGITS = 2;
 
-    private final long[] counts = new long[BUCKETS];
-    private long total;
+    private final Histogram durationsNs = new Histogram(Long.MAX_VALUE, SIGNIFICANT_DIGITS);
+
+    /// The exact maximum. [Histogram] rounds its own up to the end of a bucket.
     private long maxNs;
 
     /// Records a duration. A negative one counts as 0.
     synchronized void record(long durationNs) {
         var value = Math.max(0, durationNs);
-        counts[bucket(value)]++;
-        total++;
+        durationsNs.recordValue(value);
         maxNs = Math.max(maxNs, value);
     }
 
     synchronized long count() {
-        return total;
+        return durationsNs.getTotalCount();
     }
 
     /// Returns a percentile in milliseconds: the upper bound of the first bucket at or below which
@@ -34,15 +30,7 @@ final class LatencyHistogram {
     ///
     /// @param fraction from 0 (exclusive) to 1 (inclusive)
     synchronized double percentileMs(double fraction) {
-        var rank = Math.max(1, (long) Math.ceil(fraction * total));
-        var seen = 0L;
-        for (var i = 0; i < BUCKETS && total > 0; i++) {
-            seen += counts[i];
-            if (seen >= rank) {
-                return toMs(Math.min(maxNs, upperEnd(i)));
-            }
-        }
-        return 0;
+        return toMs(Math.min(maxNs, durationsNs.getValueAtPercentile(100 * fraction)));
     }
 
     synchronized double maxMs() {
@@ -56,17 +44,6 @@ final class LatencyHistogram {
                 .put("p99", percentileMs(0.99))
                 .put("p999", percentileMs(0.999))
                 .put("max", maxMs());
-    }
-
-    private static int bucket(long value) {
-        var power = Long.SIZE - Long.numberOfLeadingZeros(value | (SUB_COUNT - 1)) - SUB_BITS;
-        return (power << SUB_BITS) + (int) (value >>> power);
-    }
-
-    private static long upperEnd(int bucket) {
-        var power = bucket >> SUB_BITS;
-        var sub = bucket & (SUB_COUNT - 1);
-        return ((sub + 1L) << power) - 1;
     }
 
     private static double toMs(long ns) {
