@@ -257,8 +257,7 @@
         <version>${ratis.version}</version>
       </dependency>
       <dependency>
-        <!-- The version that gRPC uses; protobuf-java-util requests an older one. Record search uses it to read JSON
-             fields. -->
+        <!-- The version that gRPC uses; protobuf-java-util requests an older one. -->
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
         <version>2.14.0</version>

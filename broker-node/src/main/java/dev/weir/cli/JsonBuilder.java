@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import com.google.gson.stream.JsonWriter;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import dev.weir.broker.config.TextEscaper;
 
 import org.jspecify.annotations.Nullable;
@@ -33,45 +37,41 @@ final class JsonBuilder {
     /// Returns the object as one line of JSON.
     @Override
     public String toString() {
-        var out = new StringBuilder();
-        write(out, this);
-        return out.toString();
+        var text = new StringWriter();
+        try {
+            writeObject(new JsonWriter(text), this);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return TextEscaper.controlsInJson(text.toString());
     }
 
-    private static void write(StringBuilder out, @Nullable Object value) {
+    private static void write(JsonWriter out, @Nullable Object value) throws IOException {
         switch (value) {
-            case null -> out.append("null");
+            case null -> out.nullValue();
             case JsonBuilder json -> writeObject(out, json);
             case List<?> list -> writeArray(out, list);
-            case Boolean flag -> out.append(flag.booleanValue());
-            case Double number -> out.append(number(number));
-            case Number number -> out.append(number);
-            default -> string(out, value.toString());
+            case Boolean flag -> out.value(flag);
+            case Double number -> out.jsonValue(number(number));
+            case Number number -> out.value(number);
+            default -> out.value(value.toString());
         }
     }
 
-    private static void writeObject(StringBuilder out, JsonBuilder json) {
-        out.append('{');
-        var separator = "";
+    private static void writeObject(JsonWriter out, JsonBuilder json) throws IOException {
+        out.beginObject();
         for (var field : json.fields.entrySet()) {
-            out.append(separator);
-            string(out, field.getKey());
-            out.append(':');
-            write(out, field.getValue());
-            separator = ",";
+            write(out.name(field.getKey()), field.getValue());
         }
-        out.append('}');
+        out.endObject();
     }
 
-    private static void writeArray(StringBuilder out, List<?> list) {
-        out.append('[');
-        var separator = "";
+    private static void writeArray(JsonWriter out, List<?> list) throws IOException {
+        out.beginArray();
         for (var item : list) {
-            out.append(separator);
             write(out, item);
-            separator = ",";
         }
-        out.append(']');
+        out.endArray();
     }
 
     /// Rounds to three decimals, the precision of the measurements. NaN and infinity, which JSON
@@ -83,9 +83,5 @@ final class JsonBuilder {
                         .stripTrailingZeros()
                         .toPlainString()
                 : "null";
-    }
-
-    private static void string(StringBuilder out, String text) {
-        out.append('"').append(TextEscaper.json(text)).append('"');
     }
 }

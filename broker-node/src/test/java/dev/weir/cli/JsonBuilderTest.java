@@ -29,6 +29,15 @@ class JsonBuilderTest {
     }
 
     @Test
+    void escapesUnsafeCharactersInNamesAndValues() {
+        var text = "\b\f\\b\u009b\u202e\u2028\ud800<é";
+        var escaped = "\"\\u0008\\u000c\\\\b\\u009b\\u202e\\u2028\\ud800<é\"";
+
+        assertThat(JsonBuilder.object().put(text, text))
+                .hasToString("{" + escaped + ":" + escaped + "}");
+    }
+
+    @Test
     void escapesSpecialCharacters() {
         assertThat(JsonBuilder.object().put("a\"", "\n\u0001\\"))
                 .hasToString("{\"a\\\"\":\"\\n\\u0001\\\\\"}");

@@ -33,19 +33,24 @@ public final class TextEscaper {
         return "'" + controls(truncated) + "'";
     }
 
-    /// Escapes text for use inside a JSON string, including every character that [#controls]
-    /// escapes.
-    public static String json(String text) {
-        var out = new StringBuilder(text.length() + 16);
-        for (var i = 0; i < text.length(); i++) {
-            var c = text.charAt(i);
-            switch (c) {
-                case '"' -> out.append("\\\"");
-                case '\\' -> out.append("\\\\");
-                case '\n' -> out.append("\\n");
-                case '\r' -> out.append("\\r");
-                case '\t' -> out.append("\\t");
-                default -> appendJson(out, c);
+    /// Escapes the characters in a JSON document that [#controls] escapes, in the same notation, and
+    /// also surrogates. JSON allows most of them in strings, so JSON writers leave them unescaped.
+    /// The document's value does not change.
+    ///
+    /// @param json valid JSON without line breaks or tabs between its tokens
+    public static String controlsInJson(String json) {
+        var out = new StringBuilder(json.length() + 16);
+        for (var i = 0; i < json.length(); i++) {
+            var c = json.charAt(i);
+            if (c == '\\') {
+                var escaped = json.charAt(++i);
+                switch (escaped) {
+                    case 'b' -> appendJson(out, '\b');
+                    case 'f' -> appendJson(out, '\f');
+                    default -> out.append(c).append(escaped);
+                }
+            } else {
+                appendJson(out, c);
             }
         }
         return out.toString();

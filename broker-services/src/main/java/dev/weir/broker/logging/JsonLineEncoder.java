@@ -3,6 +3,10 @@ package dev.weir.broker.logging;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.gson.stream.JsonWriter;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.encoder.EncoderBase;
 
@@ -20,16 +24,21 @@ final class JsonLineEncoder extends EncoderBase<ILoggingEvent> {
 
     @Override
     public byte[] encode(ILoggingEvent event) {
-        var line = new StringBuilder(256);
-        line.append("{\"time\":");
-        string(line, event.getInstant().toString());
-        field(line, "level", event.getLevel().toString());
-        field(line, "logger", event.getLoggerName());
-        field(line, "thread", event.getThreadName());
-        field(line, "message", event.getFormattedMessage());
-        fields(line, event);
-        stack(line, event);
-        return line.append("}\n").toString().getBytes(UTF_8);
+        var line = new StringWriter(256);
+        try (var out = new JsonWriter(line)) {
+            out.beginObject();
+            out.name("time").value(event.getInstant().toString());
+            out.name("level").value(event.getLevel().toString());
+            out.name("logger").value(String.valueOf(event.getLoggerName()));
+            out.name("thread").value(String.valueOf(event.getThreadName()));
+            out.name("message").value(String.valueOf(event.getFormattedMessage()));
+            writeFields(out, event);
+            writeStack(out, event);
+            out.endObject();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return (TextEscaper.controlsInJson(line.toString()) + "\n").getBytes(UTF_8);
     }
 
     @Override
@@ -37,44 +46,27 @@ final class JsonLineEncoder extends EncoderBase<ILoggingEvent> {
         return new byte[0];
     }
 
-    private static void fields(StringBuilder line, ILoggingEvent event) {
+    private static void writeFields(JsonWriter out, ILoggingEvent event) throws IOException {
         var pairs = event.getKeyValuePairs();
         if (pairs == null || pairs.isEmpty()) {
             return;
         }
-        line.append(",\"fields\":{");
-        var separator = "";
+        out.name("fields").beginObject();
         for (var pair : pairs) {
-            line.append(separator);
-            string(line, String.valueOf(pair.key));
-            line.append(':');
-            string(line, String.valueOf(pair.value));
-            separator = ",";
+            out.name(String.valueOf(pair.key)).value(String.valueOf(pair.value));
         }
-        line.append('}');
+        out.endObject();
     }
 
-    private static void stack(StringBuilder line, ILoggingEvent event) {
+    private static void writeStack(JsonWriter out, ILoggingEvent event) throws IOException {
         var lines = StackTraceLines.of(event.getThrowableProxy());
         if (lines.isEmpty()) {
             return;
         }
-        line.append(",\"stack\":[");
-        var separator = "";
+        out.name("stack").beginArray();
         for (var text : lines) {
-            line.append(separator);
-            string(line, text);
-            separator = ",";
+            out.value(text);
         }
-        line.append(']');
-    }
-
-    private static void field(StringBuilder line, String name, String text) {
-        line.append(",\"").append(name).append("\":");
-        string(line, String.valueOf(text));
-    }
-
-    private static void string(StringBuilder line, String text) {
-        line.append('"').append(TextEscaper.json(text)).append('"');
+        out.endArray();
     }
 }
