@@ -76,7 +76,6 @@ final class FormatCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         var config = configFile.load();
-        config.warnings().forEach(line -> spec.commandLine().getErr().println("warning: " + line));
         var metadata = MetadataQuorum.identityOf(config.metadataDir());
         boolean isMetadataNew = metadata.isEmpty();
         var directories = new NodeDirectories(config);

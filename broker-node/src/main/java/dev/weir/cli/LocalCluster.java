@@ -62,10 +62,6 @@ final class LocalCluster {
     /// @throws CommandFailedException if a port is in use or a node exits; the other nodes keep
     ///   running
     void start(PrintWriter err) {
-        for (var config : settings.values()) {
-            config.warnings().forEach(line -> err.println("warning: " + line));
-        }
-        err.flush();
         settings.values().forEach(DevClusterDirectory::checkPortsAreFree);
         configs.forEach((id, config) -> nodes.put(id, LocalNodeProcess.start(config, jvmOptions)));
         try (var client = WeirClient.connect(bootstrap())) {

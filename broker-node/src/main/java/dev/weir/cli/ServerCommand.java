@@ -108,7 +108,6 @@ final class ServerCommand implements Callable<Integer> {
         prepareManagement();
         var preloading = RuntimePreloader.start(config);
         var logger = LoggerFactory.getLogger(ServerCommand.class);
-        config.warnings().forEach(logger::warn);
         for (var listener : config.exposedListeners()) {
             logger.warn(
                     "{} is not a loopback address and accepts connections without TLS, because of"

@@ -94,7 +94,6 @@ public final class TestServerMain {
         var options = new DevClusterDirectory.Options(0, null, section(request, "setting/"));
         var config = BrokerConfig.load(format(options));
         Logging.start(config);
-        config.warnings().forEach(warning -> err.println("warning: " + warning));
         node = BrokerNode.start(config, this::fail);
         var address = config.advertisedAddress().toString();
         try (var client = WeirClient.connect(address)) {

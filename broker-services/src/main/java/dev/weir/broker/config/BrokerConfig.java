@@ -34,15 +34,12 @@ public final class BrokerConfig {
 
     private final Map<BrokerConfigKey<?>, Object> values;
     private final Map<String, String> dynamicDefaults;
-    private final List<String> warnings;
 
     private BrokerConfig(
             Map<BrokerConfigKey<?>, Object> values,
-            Map<String, String> dynamicDefaults,
-            List<String> warnings) {
+            Map<String, String> dynamicDefaults) {
         this.values = Map.copyOf(values);
         this.dynamicDefaults = Map.copyOf(dynamicDefaults);
-        this.warnings = List.copyOf(warnings);
     }
 
     /// Loads and validates a configuration file. Relative paths are resolved against the file's
@@ -63,17 +60,16 @@ public final class BrokerConfig {
     /// @throws ConfigException if the file is unreadable or the configuration is invalid
     public static BrokerConfig load(
             @Nullable Path file, Map<String, String> environment, Map<String, String> overrides) {
-        var warnings = new ArrayList<String>();
         var entries = new LinkedHashMap<String, ConfigEntry>();
         if (file != null) {
-            entries.putAll(DeprecatedKeys.translate(ConfigFile.read(file), warnings::add));
+            entries.putAll(ConfigFile.read(file));
         }
         var variables = ConfigEnvironment.read(environment);
         entries.putAll(variables);
         entries.putAll(entriesOf(overrides, "--override"));
         var isOnlySource = variables.isEmpty() && overrides.isEmpty();
         var origin = file != null && isOnlySource ? ConfigFile.location(file) : UNSPECIFIC_ORIGIN;
-        return new Reader(entries, origin, warnings).read(environment);
+        return new Reader(entries, origin).read(environment);
     }
 
     /// Creates a validated configuration from a map, for embedded use and tests. Relative paths are
@@ -81,9 +77,8 @@ public final class BrokerConfig {
     ///
     /// @throws ConfigException if the configuration is invalid
     public static BrokerConfig of(Map<String, String> texts) {
-        var warnings = new ArrayList<String>();
-        var entries = DeprecatedKeys.translate(entriesOf(texts, UNSPECIFIC_ORIGIN), warnings::add);
-        return new Reader(entries, UNSPECIFIC_ORIGIN, warnings).read(Map.of());
+        var entries = entriesOf(texts, UNSPECIFIC_ORIGIN);
+        return new Reader(entries, UNSPECIFIC_ORIGIN).read(Map.of());
     }
 
     private static Map<String, ConfigEntry> entriesOf(Map<String, String> texts, String origin) {
@@ -134,7 +129,7 @@ public final class BrokerConfig {
     public BrokerConfig withClusterId(UUID clusterId) {
         var updated = new HashMap<>(values);
         updated.put(BrokerConfigKey.CLUSTER_ID, clusterId);
-        return new BrokerConfig(updated, dynamicDefaults, warnings);
+        return new BrokerConfig(updated, dynamicDefaults);
     }
 
     /// Returns the node's ID, at least 1.
@@ -196,7 +191,7 @@ public final class BrokerConfig {
     public BrokerConfig withQuorumVoters(List<VoterConfig> voters) {
         var updated = new HashMap<>(values);
         updated.put(BrokerConfigKey.QUORUM_VOTERS, List.copyOf(voters));
-        return new BrokerConfig(updated, dynamicDefaults, warnings);
+        return new BrokerConfig(updated, dynamicDefaults);
     }
 
     /// Returns the entries of `cluster.initial.nodes` by ascending node id, or an empty list.
@@ -322,15 +317,10 @@ public final class BrokerConfig {
         return dynamicDefaults;
     }
 
-    /// Returns one line for each deprecated or ambiguous key, to be shown to the operator.
-    public List<String> warnings() {
-        return warnings;
-    }
-
     /// Converts entries into validated values, and throws at the first problem.
     ///
     /// @param origin begins the messages that are not about a single entry
-    private record Reader(Map<String, ConfigEntry> entries, String origin, List<String> warnings) {
+    private record Reader(Map<String, ConfigEntry> entries, String origin) {
 
         BrokerConfig read(Map<String, String> environment) {
             var values = new HashMap<BrokerConfigKey<?>, Object>();
@@ -346,7 +336,7 @@ public final class BrokerConfig {
                             throw unknown(name, entry);
                         }
                     });
-            var initialNodes = new BrokerConfig(values, dynamicDefaults, warnings).initialNodes();
+            var initialNodes = new BrokerConfig(values, dynamicDefaults).initialNodes();
             if (!initialNodes.isEmpty()) {
                 new InitialNodeDefaults(values, initialNodes)
                         .apply(() -> ConfigEnvironment.hostName(environment));
@@ -371,17 +361,28 @@ public final class BrokerConfig {
                 }
             }
             if (entries.containsKey(BrokerConfigKey.MESSAGE_MAX_BYTES.name())) {
-                dynamicDefaults.put(
-                        ConfigKeys.MAX_MESSAGE_BYTES.name(),
-                        String.valueOf(values.get(BrokerConfigKey.MESSAGE_MAX_BYTES)));
+                applyBatchLimit(values, dynamicDefaults);
             }
-            var config = new BrokerConfig(values, dynamicDefaults, warnings);
+            var config = new BrokerConfig(values, dynamicDefaults);
             if (defaultsToInternalHost(config)
                     && !entries.containsKey(BrokerConfigKey.QUORUM_LISTEN_ADDRESS.name())) {
                 config = withQuorumOnInternalHost(config);
             }
             validateCombination(config);
             return config;
+        }
+
+        /// Makes `message.max.bytes` the default for topics, and raises the default of
+        /// `grpc.max.message.bytes` to it.
+        private void applyBatchLimit(
+                Map<BrokerConfigKey<?>, Object> values, Map<String, String> dynamicDefaults) {
+            var config = new BrokerConfig(values, dynamicDefaults);
+            int maxBatchBytes = config.get(BrokerConfigKey.MESSAGE_MAX_BYTES);
+            dynamicDefaults.put(ConfigKeys.MAX_MESSAGE_BYTES.name(), String.valueOf(maxBatchBytes));
+            var grpcLimit = BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES;
+            if (!entries.containsKey(grpcLimit.name())) {
+                values.put(grpcLimit, Math.max(config.get(grpcLimit), maxBatchBytes));
+            }
         }
 
         /// Returns whether the node joined through `cluster.bootstrap`. It keeps its quorum address
@@ -406,7 +407,7 @@ public final class BrokerConfig {
             values.putIfAbsent(
                     BrokerConfigKey.QUORUM_ADVERTISED_ADDRESS,
                     new HostPort(config.internalAdvertisedAddress().host(), port));
-            return new BrokerConfig(values, config.dynamicDefaults, config.warnings);
+            return new BrokerConfig(values, config.dynamicDefaults);
         }
 
         private Object parse(BrokerConfigKey<?> key, ConfigEntry entry) {

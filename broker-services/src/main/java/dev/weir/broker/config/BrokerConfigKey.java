@@ -540,7 +540,7 @@ public record BrokerConfigKey<T>(
     public static final BrokerConfigKey<Integer> MESSAGE_MAX_BYTES =
             optional(
                     "message.max.bytes",
-                    ConfigValueType.integer(KIB, DeprecatedKeys.BATCH_LIMIT_MAX),
+                    ConfigValueType.integer(KIB, 32 * MIB),
                     "bytes",
                     ConfigKeys.MAX_MESSAGE_BYTES.defaultText(),
                     "The maximum size of a record batch, including its header, for topics that do"
@@ -550,7 +550,7 @@ public record BrokerConfigKey<T>(
                     "grpc.max.message.bytes",
                     ConfigValueType.integer(64 * KIB, 33 * MIB),
                     "bytes",
-                    String.valueOf(DeprecatedKeys.GRPC_LIMIT_DEFAULT),
+                    String.valueOf(4 * MIB),
                     "The maximum size of a gRPC message from a client, both before and after"
                         + " decompression. Increase it only if clients send larger batches. If not"
                         + " set: 4 MiB, or `message.max.bytes` if that is larger.");

@@ -39,6 +39,34 @@ class BrokerConfigTest {
         file = directory.resolve("node.properties");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "'', 1048588, , 4194304",
+        "message.max.bytes=2MiB, 2097152, 2097152, 4194304",
+        "message.max.bytes=32MiB, 33554432, 33554432, 33554432",
+        "message.max.bytes=8MiB grpc.max.message.bytes=5MiB, 8388608, 8388608, 5242880"
+    })
+    void batchLimitSetsTopicDefaultAndRaisesDefaultGrpcLimit(
+            String lines, int batchLimit, String topicDefault, int grpcLimit) throws IOException {
+        Files.writeString(file, MINIMAL + lines.replace(' ', '\n'));
+
+        var config = BrokerConfig.load(file);
+
+        assertThat(config.get(BrokerConfigKey.MESSAGE_MAX_BYTES)).isEqualTo(batchLimit);
+        assertThat(config.dynamicDefaults().get("max.message.bytes")).isEqualTo(topicDefault);
+        assertThat(config.get(BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES)).isEqualTo(grpcLimit);
+    }
+
+    @Test
+    void rejectsMisspelledKeyWithoutShowingItsValue() throws IOException {
+        Files.writeString(file, MINIMAL + "schema.registry=https://user:hunter2@host/");
+
+        assertThatThrownBy(() -> BrokerConfig.load(file))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContaining("did you mean schema.registry.url?")
+                .hasMessageNotContaining("hunter2");
+    }
+
     @Test
     void formerObserverKeepsQuorumAddressWhenItIsListedInQuorumVoters() throws IOException {
         Files.writeString(

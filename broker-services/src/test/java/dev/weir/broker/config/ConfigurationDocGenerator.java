@@ -37,7 +37,7 @@ final class ConfigurationDocGenerator {
                 3. The file.
 
                 Relative paths in variables and options are resolved against the working directory. An empty variable counts as
-                unset. [Former names](#former-names) are accepted only in the file.
+                unset.
 
                 An unknown variable that starts with `WEIR_` is an error. The variables that Kubernetes sets for a service named
                 `weir` or `weir-*`, such as `WEIR_SERVICE_HOST` and `WEIR_PORT`, are ignored. The nodes of `weir dev` take no keys
@@ -76,24 +76,9 @@ final class ConfigurationDocGenerator {
         page.append(
                 """
 
-                ## Former names
-
-                Some keys have been renamed; the [changelog](../../CHANGELOG.md#renamed-public-names) lists them. A node still accepts
-                the former name of a key and logs a warning. Setting a key under both names is an error.
-
-                `message.max.bytes` has changed its meaning. It used to limit the size of gRPC messages, which `grpc.max.message.bytes`
-                does now. It now limits the size of record batches, as in Kafka. If a file sets `message.max.bytes` but not
-                `grpc.max.message.bytes`, the node logs a warning and interprets the value as follows:
-
-                - `message.max.bytes` limits gRPC messages (its old meaning) if the file also sets `batch.max.bytes`, the former name of
-                  the batch limit, or if the value is above 32 MiB, the largest possible batch size.
-                - Otherwise, `message.max.bytes` limits record batches. If it is above the default gRPC limit of 4 MiB, that limit is
-                  raised to the same value, so that requests that were accepted before an upgrade are still accepted.
-
-                When `message.max.bytes` limits record batches, it is the default for topics that do not set `max.message.bytes`. This
-                default is copied from the configuration files into the cluster metadata only once, when the cluster is created, so
-                later edits to a file do not change the limit. If a node's file and the cluster metadata have different values, the
-                health check reports `TOPIC_DEFAULTS_DIFFER`.
+                `message.max.bytes` is copied from the configuration files into the cluster metadata only once, when the cluster is
+                created, so later edits to a file do not change the limit for topics. If a node's file and the cluster metadata have
+                different values, the health check reports `TOPIC_DEFAULTS_DIFFER`.
 
                 ## Environment variables
 
