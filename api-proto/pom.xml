@@ -37,14 +37,30 @@
   <build>
     <plugins>
       <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- The .proto archive, the Python wheel and the examples need these files in a directory. They come from
+                 the version that grpc-protobuf pins, whose generated classes the node uses. -->
+            <id>proto-imports</id>
+            <phase>initialize</phase>
+            <goals>
+              <goal>unpack-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeArtifactIds>proto-google-common-protos</includeArtifactIds>
+              <includes>google/rpc/error_details.proto,google/rpc/status.proto</includes>
+              <outputDirectory>${project.build.directory}/proto-imports</outputDirectory>
+              <overWriteReleases>true</overWriteReleases>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <!-- These files are included for clients in other languages. In Java, a library provides them and their
-               classes. -->
-          <excludes>
-            <exclude>google/**</exclude>
-          </excludes>
           <embedSourcesInClassOutputs>true</embedSourcesInClassOutputs>
           <binaryMavenPlugins>
             <binaryMavenPlugin>

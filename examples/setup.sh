@@ -5,7 +5,10 @@ set -eu
 cd "$(dirname "$0")"
 python=python/.venv/bin/python3
 protos=../api-proto/src/main/proto
-sources="$(ls $protos/weir/v1/*.proto $protos/google/rpc/*.proto)"
+imports=../api-proto/target/proto-imports
+# Every build of Weir extracts the google/rpc files into this directory.
+[ -d $imports ] || ../mvnw -B -q -pl api-proto initialize
+sources="$(ls $protos/weir/v1/*.proto $imports/google/rpc/*.proto)"
 
 fail() {
     echo "error: $1" >&2
@@ -51,9 +54,9 @@ if ! $python -c 'import grpc' 2>/dev/null; then
     python_from_pypi 2>/dev/null || python_from_debian
 fi
 if $python -c 'import grpc_tools' 2>/dev/null; then
-    $python -m grpc_tools.protoc -I $protos --python_out=python --grpc_python_out=python $sources
+    $python -m grpc_tools.protoc -I $protos -I $imports --python_out=python --grpc_python_out=python $sources
 else
-    protoc -I $protos --python_out=python --grpc_python_out=python \
+    protoc -I $protos -I $imports --python_out=python --grpc_python_out=python \
         --plugin=protoc-gen-grpc_python="$(command -v grpc_python_plugin)" $sources
 fi
 

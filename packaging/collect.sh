@@ -25,4 +25,5 @@ for module in api-proto record-format client test-server; do
     done
 done
 tar --sort=name --format=gnu --owner=0 --group=0 --numeric-owner --mode=u=rwX,go=rX --mtime='2026-01-01T00:00:00Z' \
-    -C ../api-proto/src/main/proto -cf - google weir/v1 | gzip -9 -n >"$dist/weir-protos-$version.tar.gz"
+    -cf - -C "$PWD/../api-proto/target/proto-imports" google -C "$PWD/../api-proto/src/main/proto" weir/v1 |
+    gzip -9 -n >"$dist/weir-protos-$version.tar.gz"

@@ -10,7 +10,7 @@ const { promisify } = require("node:util");
 const { credentials, loadPackageDefinition, status } = require("@grpc/grpc-js");
 const { loadSync } = require("@grpc/proto-loader");
 
-const includeDirs = [`${__dirname}/../../api-proto/src/main/proto`];
+const includeDirs = ["src/main/proto", "target/proto-imports"].map(dir => `${__dirname}/../../api-proto/${dir}`);
 // Without `defaults`, partition 0 and offset 0 are undefined. Without `longs`, an offset is an object.
 const loaderOptions = { includeDirs, defaults: true, oneofs: true, longs: Number };
 const protos = loadSync(["weir/v1/produce.proto", "weir/v1/group.proto"], loaderOptions);

@@ -7,7 +7,7 @@ const { setTimeout: sleep } = require("node:timers/promises");
 const { credentials, loadPackageDefinition, status } = require("@grpc/grpc-js");
 const { loadSync } = require("@grpc/proto-loader");
 
-const includeDirs = [`${__dirname}/../../api-proto/src/main/proto`];
+const includeDirs = ["src/main/proto", "target/proto-imports"].map(dir => `${__dirname}/../../api-proto/${dir}`);
 const protos = loadSync("weir/v1/transaction.proto", { includeDirs, defaults: true, oneofs: true, longs: Number });
 const { GroupService, TransactionService } = loadPackageDefinition(protos).weir.v1;
 // Detects a node that fails without closing the connection, and reconnects quickly after a restart.

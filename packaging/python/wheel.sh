@@ -4,6 +4,7 @@ set -eu
 version=$(echo "$1" | sed 's/-SNAPSHOT$/.dev0/')
 cd "$(dirname "$0")/.."
 protos=../api-proto/src/main/proto
+imports=../api-proto/target/proto-imports
 project=target/python
 
 for tool in protoc grpc_python_plugin hatchling; do
@@ -16,7 +17,7 @@ done
 
 rm -rf $project
 mkdir -p $project
-protoc -I $protos --python_out=$project --pyi_out=$project --grpc_python_out=$project \
+protoc -I $protos -I $imports --python_out=$project --pyi_out=$project --grpc_python_out=$project \
     --plugin=protoc-gen-grpc_python="$(command -v grpc_python_plugin)" $protos/weir/v1/*.proto
 touch $project/weir/__init__.py $project/weir/v1/__init__.py $project/weir/py.typed
 cp ../LICENSE $project

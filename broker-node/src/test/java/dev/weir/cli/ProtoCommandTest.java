@@ -3,6 +3,7 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,9 +19,11 @@ class ProtoCommandTest {
 
     private static final Path SOURCES = Path.of("../api-proto/src/main/proto");
 
+    /// The `google/rpc` files, which the build extracts from `proto-google-common-protos`.
+    private static final Path IMPORTS = Path.of("../api-proto/target/proto-imports");
+
     @TempDir Path directory;
 
-    /// The files under `google/rpc` come from the library whose generated classes the node uses.
     @Test
     void writesPublicProtosIdenticalToSources() throws IOException {
         var out = new StringWriter();
@@ -33,13 +36,13 @@ class ProtoCommandTest {
                         written.stream().map(file -> target() + "/" + file).toList());
         assertThat(written)
                 .isEqualTo(
-                        protos(SOURCES).stream()
+                        Stream.concat(protos(IMPORTS).stream(), protos(SOURCES).stream())
                                 .filter(file -> !file.startsWith("weir/internal"))
                                 .toList())
                 .allSatisfy(
                         file ->
                                 assertThat(directory.resolve("protos").resolve(file))
-                                        .hasSameTextualContentAs(SOURCES.resolve(file)));
+                                        .hasSameTextualContentAs(source(file)));
     }
 
     @Test
@@ -62,8 +65,12 @@ class ProtoCommandTest {
                     .filteredOn(line -> line.startsWith("import "))
                     .map(line -> line.split("\"", 3)[1])
                     .filteredOn(imported -> !imported.startsWith("google/protobuf/"))
-                    .allSatisfy(imported -> assertThat(SOURCES.resolve(imported)).exists());
+                    .allSatisfy(imported -> assertThat(source(Path.of(imported))).exists());
         }
+    }
+
+    private static Path source(Path file) {
+        return (file.startsWith("google") ? IMPORTS : SOURCES).resolve(file);
     }
 
     private String target() {

@@ -17,13 +17,11 @@ final class ProtoFiles {
 
     private ProtoFiles() {}
 
-    /// Returns the descriptor of every file in every module, except for the copies of Google's.
+    /// Returns the descriptor of every file in every module.
     static List<FileDescriptor> load() throws IOException, ReflectiveOperationException {
         var descriptors = new ArrayList<FileDescriptor>();
         for (var source : MainSources.find("proto")) {
-            if (!source.name().startsWith("google/")) {
-                descriptors.add(descriptor(source));
-            }
+            descriptors.add(descriptor(source));
         }
         return descriptors;
     }
