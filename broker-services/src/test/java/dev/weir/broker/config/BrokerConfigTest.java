@@ -57,13 +57,17 @@ class BrokerConfigTest {
         assertThat(config.get(BrokerConfigKey.GRPC_MAX_MESSAGE_BYTES)).isEqualTo(grpcLimit);
     }
 
-    @Test
-    void rejectsMisspelledKeyWithoutShowingItsValue() throws IOException {
-        Files.writeString(file, MINIMAL + "schema.registry=https://user:hunter2@host/");
+    @ParameterizedTest
+    @CsvSource({
+        "schema.registry, did you mean schema.registry.url?",
+        "schema.registry.url, valid values"
+    })
+    void hidesSecretInErrorForUnknownKeyOrInvalidValue(String key, String remedy) throws IOException {
+        Files.writeString(file, MINIMAL + key + "=ftp://user:hunter2@host/");
 
         assertThatThrownBy(() -> BrokerConfig.load(file))
                 .isInstanceOf(ConfigException.class)
-                .hasMessageContaining("did you mean schema.registry.url?")
+                .hasMessageContaining(remedy)
                 .hasMessageNotContaining("hunter2");
     }
 
