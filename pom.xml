@@ -383,6 +383,18 @@
         <artifactId>pcollections</artifactId>
         <version>5.0.0</version>
       </dependency>
+      <dependency>
+        <!-- The console's templates. It bundles Preact. -->
+        <groupId>org.mvnpm</groupId>
+        <artifactId>htm</artifactId>
+        <version>3.1.1</version>
+      </dependency>
+      <dependency>
+        <!-- The console's charts. -->
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>1.6.30</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 

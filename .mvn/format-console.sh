@@ -1,6 +1,6 @@
 #!/bin/sh
 # format-console.sh [fix]   checks the format of the console's JavaScript and CSS; with `fix`, formats them in place.
-# It needs Node.js with npm. The options are in .prettierrc.yaml, and .prettierignore lists the vendored files.
+# It needs Node.js with npm. The options are in .prettierrc.yaml.
 set -eu
 cd "$(dirname "$0")/.."
 prettier=prettier@3.10.3

@@ -85,18 +85,15 @@ final class StaticFileHandler {
         if (cached != null || type == null) {
             return cached;
         }
-        try (var in = StaticFileHandler.class.getResourceAsStream("/console/" + file)) {
-            if (in == null) {
-                return null;
-            }
-            var bytes = in.readAllBytes();
-            var staticFile =
-                    new StaticFile(
-                            new ConsoleResponse(200, type, ByteString.copyFrom(bytes)),
-                            etag(bytes));
-            cache.put(file, staticFile);
-            return staticFile;
+        var bytes = ConsoleAssets.read(file);
+        if (bytes == null) {
+            return null;
         }
+        var staticFile =
+                new StaticFile(
+                        new ConsoleResponse(200, type, ByteString.copyFrom(bytes)), etag(bytes));
+        cache.put(file, staticFile);
+        return staticFile;
     }
 
     private static String etag(byte[] bytes) {

@@ -25,7 +25,7 @@ class ConsoleAssetsTest {
 
     private static final Path PAGES = Path.of("src/main/resources/console");
 
-    /// Unmodified third-party files. Their licences are in `licences.txt`.
+    /// The files that come from Maven artifacts. Their licences are in `licences.txt`.
     private static final Set<String> THIRD_PARTY = Set.of("preact.js", "uplot.js", "uplot.css");
 
     private static final Pattern STATIC_IMPORT = Pattern.compile("from \"\\./([a-z]+\\.js)\"");
@@ -44,6 +44,11 @@ class ConsoleAssetsTest {
             for (var file : all.toList()) {
                 files.put(file.getFileName().toString(), Files.readString(file));
             }
+        }
+        for (var name : THIRD_PARTY) {
+            var bytes = ConsoleAssets.read(name);
+            assertThat(bytes).as(name).isNotEmpty();
+            files.put(name, new String(bytes, StandardCharsets.UTF_8));
         }
         assertThat(files).containsKeys("index.html", "console.js");
         return files;
