@@ -2,13 +2,14 @@
 package dev.weir.cli;
 
 import com.google.gson.stream.JsonWriter;
-import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
+
 import dev.weir.broker.config.TextEscaper;
 
 import org.jspecify.annotations.Nullable;
 
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.LinkedHashMap;

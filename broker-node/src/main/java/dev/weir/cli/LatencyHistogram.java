@@ -2,6 +2,7 @@
 package dev.weir.cli;
 
 import org.HdrHistogram.Histogram;
+
 import java.util.concurrent.TimeUnit;
 
 /// A fixed-size latency histogram with a relative error below 1%. Thread-safe.

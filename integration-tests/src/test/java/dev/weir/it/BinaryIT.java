@@ -68,8 +68,11 @@ class BinaryIT {
         assertThat(Files.exists(bundled)).isEqualTo(Files.exists(written));
         if (Files.exists(written)) {
             assertThat(bundled).hasSameBinaryContentAs(written);
-            assertThat(bundled).content().contains("CycloneDX", "ratis-server", "grpc-netty")
-.contains("org.mvnpm/htm", "org.webjars.npm/uplot", "proto-google-common-protos");
+            assertThat(bundled)
+                    .content()
+                    .contains("CycloneDX", "ratis-server", "grpc-netty")
+                    .contains(
+                            "org.mvnpm/htm", "org.webjars.npm/uplot", "proto-google-common-protos");
         }
     }
 

@@ -36,8 +36,7 @@ public final class BrokerConfig {
     private final Map<String, String> dynamicDefaults;
 
     private BrokerConfig(
-            Map<BrokerConfigKey<?>, Object> values,
-            Map<String, String> dynamicDefaults) {
+            Map<BrokerConfigKey<?>, Object> values, Map<String, String> dynamicDefaults) {
         this.values = Map.copyOf(values);
         this.dynamicDefaults = Map.copyOf(dynamicDefaults);
     }

@@ -33,9 +33,9 @@ public final class TextEscaper {
         return "'" + controls(truncated) + "'";
     }
 
-    /// Escapes the characters in a JSON document that [#controls] escapes, in the same notation, and
-    /// also surrogates. JSON allows most of them in strings, so JSON writers leave them unescaped.
-    /// The document's value does not change.
+    /// Escapes the characters in a JSON document that [#controls] escapes, in the same notation,
+    /// and also surrogates. JSON allows most of them in strings, so JSON writers leave them
+    /// unescaped. The document's value does not change.
     ///
     /// @param json valid JSON without line breaks or tabs between its tokens
     public static String controlsInJson(String json) {

@@ -3,14 +3,16 @@ package dev.weir.broker.logging;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.gson.stream.JsonWriter;
-import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.encoder.EncoderBase;
 
+import com.google.gson.stream.JsonWriter;
+
 import dev.weir.broker.config.TextEscaper;
+
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 
 /// Encodes each log event as one line of JSON. The object has `time`, `level`, `logger`, `thread`
 /// and `message`, the event's key-value pairs under `fields`, and any stack trace as an array of

@@ -3,8 +3,6 @@ package dev.weir.broker.logging;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import org.slf4j.bridge.SLF4JBridgeHandler;
-import java.util.logging.LogManager;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
@@ -22,6 +20,7 @@ import dev.weir.time.Clock;
 
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import org.slf4j.bridge.SLF4JBridgeHandler;
 
 import java.io.ByteArrayOutputStream;
 import java.io.FileDescriptor;
@@ -34,6 +33,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Map;
+import java.util.logging.LogManager;
 
 /// Configures the process's log output. It must be called once at startup, before anything logs.
 ///

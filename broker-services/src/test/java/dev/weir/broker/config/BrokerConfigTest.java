@@ -62,7 +62,8 @@ class BrokerConfigTest {
         "schema.registry, did you mean schema.registry.url?",
         "schema.registry.url, valid values"
     })
-    void hidesSecretInErrorForUnknownKeyOrInvalidValue(String key, String remedy) throws IOException {
+    void hidesSecretInErrorForUnknownKeyOrInvalidValue(String key, String remedy)
+            throws IOException {
         Files.writeString(file, MINIMAL + key + "=ftp://user:hunter2@host/");
 
         assertThatThrownBy(() -> BrokerConfig.load(file))
