@@ -27,7 +27,7 @@ class ConfigEnvironmentTest {
         var file =
                 Files.writeString(
                         directory.resolve("weir.properties"),
-                        "node.id=1\ndata.dir=data\nbroker.rack=file\nlog.level=warn\n");
+                        "node.id=1\ndata.dir=data\nbroker.rack=file\nlogging.level=warn\n");
 
         var config =
                 BrokerConfig.load(
