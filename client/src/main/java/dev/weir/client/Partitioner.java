@@ -22,9 +22,17 @@ public interface Partitioner {
     /// that both clients send a key to the same partition. Returns [#ANY] for a record without a
     /// key.
     Partitioner BY_KEY =
-            (record, partitionCount) -> {
-                var key = record.key();
-                return key == null ? ANY : Murmur2.partition(key, partitionCount);
+            new Partitioner() {
+                @Override
+                public int partition(ProducerRecord record, int partitionCount) {
+                    var key = record.key();
+                    return key == null ? ANY : Murmur2.partition(key, partitionCount);
+                }
+
+                @Override
+                public String toString() {
+                    return "BY_KEY";
+                }
             };
 
     /// Returns the partition for a record.
@@ -40,10 +48,18 @@ public interface Partitioner {
     /// ordering.
     static Partitioner roundRobin() {
         Map<String, AtomicInteger> counters = new ConcurrentHashMap<>();
-        return (record, partitionCount) ->
-                Math.floorMod(
-                        counters.computeIfAbsent(record.topic(), ignored -> new AtomicInteger())
-                                .getAndIncrement(),
-                        partitionCount);
+        return new Partitioner() {
+            @Override
+            public int partition(ProducerRecord record, int partitionCount) {
+                var counter =
+                        counters.computeIfAbsent(record.topic(), ignored -> new AtomicInteger());
+                return Math.floorMod(counter.getAndIncrement(), partitionCount);
+            }
+
+            @Override
+            public String toString() {
+                return "roundRobin";
+            }
+        };
     }
 }

@@ -41,4 +41,15 @@ public record ProducerRecord(
     public ProducerRecord withPartition(int newPartition) {
         return new ProducerRecord(topic, newPartition, key, value, headers, timestampMs);
     }
+
+    /// Shows the sizes of the key and the value, because their contents may be confidential.
+    @Override
+    public String toString() {
+        return "ProducerRecord[topic=%s, partition=%s, key=%s, value=%s, headers=%s, timestampMs=%s]"
+                .formatted(topic, partition, sizeText(key), sizeText(value), headers, timestampMs);
+    }
+
+    private static String sizeText(byte @Nullable [] bytes) {
+        return bytes == null ? "null" : bytes.length + " bytes";
+    }
 }

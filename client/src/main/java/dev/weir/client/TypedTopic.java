@@ -47,4 +47,9 @@ public record TypedTopic<K, V>(String name, Serde<K> keys, Serde<V> values) {
         var bytes = fetched.record().valueBytes();
         return bytes == null ? null : values.deserialize(bytes);
     }
+
+    @Override
+    public String toString() {
+        return "TypedTopic[" + name + "]";
+    }
 }

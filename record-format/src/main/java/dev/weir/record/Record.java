@@ -44,4 +44,15 @@ public record Record(
         from.get(from.position(), to);
         return to;
     }
+
+    /// Shows the sizes of the key and the value, because their contents may be confidential.
+    @Override
+    public String toString() {
+        return "Record[offset=%s, timestampMs=%s, key=%s, value=%s, headers=%s]"
+                .formatted(offset, timestampMs, sizeText(key), sizeText(value), headers);
+    }
+
+    static String sizeText(@Nullable ByteBuffer bytes) {
+        return bytes == null ? "null" : bytes.remaining() + " bytes";
+    }
 }

@@ -22,4 +22,10 @@ public record RecordHeader(String key, @Nullable ByteBuffer value) {
     public byte @Nullable [] valueBytes() {
         return Record.copy(value);
     }
+
+    /// Shows the name and the size of the value, because the value may be confidential.
+    @Override
+    public String toString() {
+        return key + "=" + Record.sizeText(value);
+    }
 }
