@@ -87,7 +87,7 @@ abstract class AbstractBenchCommand extends ClientCommand {
         if (records < 1 || recordSize < 1) {
             throw new CommandFailedException("--records and --record-size must be 1 or more");
         }
-        var partitions = client.admin().describeTopic(topic).partitions().size();
+        var partitions = client.admin().describeTopic(topic).getTopic().getPartitionsCount();
         nodesCpuStartSeconds = cpuSeconds(pids);
         var measurement = measure(client, partitions);
         var gigabytes = measurement.bytes() / BYTES_PER_GB;

@@ -33,7 +33,7 @@ final class BalanceCommand extends ClientCommand {
         var admin = client.admin();
         new ReassignmentRunner(this, admin, wait)
                 .run(
-                        admin.reassignments()::balance,
+                        validateOnly -> admin.reassignments().balance(validateOnly).getPlan(),
                         isDryRun,
                         ReassignmentRunner.Scope.ofTopic(""),
                         "nothing to change: no further reassignment would improve the balance");

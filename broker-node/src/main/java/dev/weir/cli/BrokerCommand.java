@@ -2,9 +2,10 @@
 package dev.weir.cli;
 
 import dev.weir.api.v1.AlterConfigsResponse;
+import dev.weir.api.v1.ConfigEntry;
+import dev.weir.api.v1.ConfigSource;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.client.ConfigResource;
-import dev.weir.client.ConfigValue;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigUnit;
@@ -47,25 +48,28 @@ final class BrokerCommand extends Subcommand.Group {
 
         @Override
         void run(WeirClient client) {
-            var configs = client.admin().describeConfigs(new ConfigResource.Broker(nodeId));
+            var configs =
+                    client.admin()
+                            .describeConfigs(new ConfigResource.Broker(nodeId))
+                            .getConfigsList();
             if (isJsonOutput()) {
                 var json = JsonBuilder.object();
-                configs.forEach(config -> json.put(config.name(), displayed(config)));
+                configs.forEach(config -> json.put(config.getName(), displayed(config)));
                 out().println(JsonBuilder.object().put("node", nodeId).put("configs", json));
                 return;
             }
             configs.forEach(
                     config ->
                             out().println(
-                                            config.name()
+                                            config.getName()
                                                     + "="
                                                     + ConfigUnit.describe(
-                                                            config.name(), displayed(config))));
+                                                            config.getName(), displayed(config))));
         }
 
-        private static String displayed(ConfigValue config) {
-            boolean isSet = !config.source().equals("default");
-            return config.isSensitive() && isSet ? Secret.HIDDEN : config.value();
+        private static String displayed(ConfigEntry config) {
+            boolean isSet = config.getSource() != ConfigSource.CONFIG_SOURCE_DEFAULT;
+            return config.getSensitive() && isSet ? Secret.HIDDEN : config.getValue();
         }
     }
 

@@ -4,6 +4,7 @@ package dev.weir.cli;
 import dev.weir.broker.config.HostPort;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.common.TopicNameValidator;
 
@@ -90,7 +91,7 @@ abstract class ClientCommand implements Callable<Integer> {
     }
 
     private static boolean isDenial(Throwable failure) {
-        return failure instanceof ClientException e && e.reason().equals("ACL_DENIED");
+        return failure instanceof ClientException e && e.reason().equals(ErrorReasons.ACL_DENIED);
     }
 
     /// Returns the command's own reason for waiting, which takes precedence over the client's last
@@ -190,47 +191,52 @@ abstract class ClientCommand implements Callable<Integer> {
 
     private String describe(ClientException.Rejected e) {
         var topic = topicName();
-        if (topic != null && e.reason().equals("UNKNOWN_TOPIC_OR_PARTITION")) {
+        if (topic != null && e.reason().equals(ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION)) {
             if (TopicNameValidator.isInternal(topic)) {
                 return "there is no topic %s: Weir creates its internal topics on first use"
                         .formatted(topic);
             }
             return "there is no topic %s: %s".formatted(topic, missingTopicHint(topic));
         }
-        if (e.reason().equals("UNIMPLEMENTED")) {
+        if (e.reason().equals(ErrorReasons.UNIMPLEMENTED)) {
             return "the node runs an older version of Weir that does not support this command:"
                     + " upgrade all nodes first; 'weir cluster upgrade' shows their versions";
         }
         var remedy =
                 switch (e.reason()) {
-                    case "UNSUPPORTED" -> ": 'weir cluster upgrade' shows the version of each node";
-                    case "TOPIC_EXISTS" -> ": choose another name, or use the existing topic";
-                    case "ACL_DENIED" -> ": " + GRANT_REMEDY;
-                    case "UNKNOWN_VOTER" -> ": 'weir cluster quorum' lists the voters";
-                    case "UNKNOWN_BROKER" -> ": 'weir cluster describe' lists the nodes";
-                    case "VOTER_EXISTS" -> ": or use 'weir cluster replace-voter'";
-                    case "QUORUM_AT_RISK" ->
+                    case ErrorReasons.UNSUPPORTED ->
+                            ": 'weir cluster upgrade' shows the version of each node";
+                    case ErrorReasons.TOPIC_EXISTS ->
+                            ": choose another name, or use the existing topic";
+                    case ErrorReasons.ACL_DENIED -> ": " + GRANT_REMEDY;
+                    case ErrorReasons.UNKNOWN_VOTER -> ": 'weir cluster quorum' lists the voters";
+                    case ErrorReasons.UNKNOWN_BROKER -> ": 'weir cluster describe' lists the nodes";
+                    case ErrorReasons.VOTER_EXISTS -> ": or use 'weir cluster replace-voter'";
+                    case ErrorReasons.QUORUM_AT_RISK ->
                             String.valueOf(e.getMessage()).contains("'weir cluster voters'")
                                     ? ""
                                     : ": first restart the unavailable voters, or replace them";
 
-                    case "NO_LEADER", "NOT_ENOUGH_REPLICAS" ->
+                    case ErrorReasons.NO_LEADER, ErrorReasons.NOT_ENOUGH_REPLICAS ->
                             ": 'weir explain partition' shows which replicas are unavailable, and"
                                     + " why";
-                    case "UNKNOWN_TOPIC_ID" ->
+                    case ErrorReasons.UNKNOWN_TOPIC_ID ->
                             ": the topic was deleted, and possibly recreated, while the command"
                                     + " ran: run the command again to use the current topic of that"
                                     + " name";
-                    case "UNKNOWN_USER" ->
+                    case ErrorReasons.UNKNOWN_USER ->
                             ": 'weir user list' lists the users that have a password";
-                    case "USER_EXISTS" -> ": 'weir user set-password' changes the password";
-                    case "UNKNOWN_GROUP" -> ": 'weir group list' lists the groups";
-                    case "UNKNOWN_TRANSACTIONAL_ID" -> ": 'weir transaction list' lists the ids";
-                    case "GROUP_NOT_EMPTY" -> ": 'weir group describe' lists the members";
-                    case "DELETION_NOT_CONFIRMED" ->
+                    case ErrorReasons.USER_EXISTS ->
+                            ": 'weir user set-password' changes the password";
+                    case ErrorReasons.UNKNOWN_GROUP -> ": 'weir group list' lists the groups";
+                    case ErrorReasons.UNKNOWN_TRANSACTIONAL_ID ->
+                            ": 'weir transaction list' lists the ids";
+                    case ErrorReasons.GROUP_NOT_EMPTY ->
+                            ": 'weir group describe' lists the members";
+                    case ErrorReasons.DELETION_NOT_CONFIRMED ->
                             ": use --dry-run and --yes of 'weir topic alter' or 'weir cluster"
                                     + " config'";
-                    case "INVALID_CONFIG" -> ": " + invalidConfigHint();
+                    case ErrorReasons.INVALID_CONFIG -> ": " + invalidConfigHint();
                     default -> "";
                 };
         return e.getMessage() + " (" + e.reason() + ")" + remedy;

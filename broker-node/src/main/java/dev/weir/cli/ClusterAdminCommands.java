@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.QuorumVoter;
 import dev.weir.broker.config.VoterConfig;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
-import dev.weir.client.QuorumDescription;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
@@ -85,7 +87,8 @@ final class ClusterAdminCommands {
                                                     added.nodeId(),
                                                     directoryId.toString(),
                                                     added.address().host(),
-                                                    added.address().port()),
+                                                    added.address().port())
+                                            .getVotersList(),
                             TimeUnit.SECONDS.toNanos(timeoutS));
             print(this, voters, "added node %d as a voter".formatted(added.nodeId()));
         }
@@ -98,7 +101,7 @@ final class ClusterAdminCommands {
                 try {
                     return operation.get();
                 } catch (ClientException.Rejected e) {
-                    if (!e.reason().equals("VOTER_NOT_READY")
+                    if (!e.reason().equals(ErrorReasons.VOTER_NOT_READY)
                             || System.nanoTime() - startNs >= timeoutNs) {
                         throw e;
                     }
@@ -146,14 +149,14 @@ final class ClusterAdminCommands {
         @Override
         void run(WeirClient client) {
             var directory = directoryId == null ? directoryOf(client) : directoryId;
-            var voters = client.admin().removeVoter(nodeId, directory);
+            var voters = client.admin().removeVoter(nodeId, directory).getVotersList();
             print(this, voters, "removed voter %d".formatted(nodeId));
         }
 
         private String directoryOf(WeirClient client) {
-            return client.admin().describeQuorum().voters().stream()
-                    .filter(voter -> voter.nodeId() == nodeId)
-                    .map(QuorumDescription.Voter::directoryId)
+            return client.admin().describeQuorum().getVotersList().stream()
+                    .filter(voter -> voter.getNodeId() == nodeId)
+                    .map(AdminResults::directoryId)
                     .findFirst()
                     .orElseThrow(
                             () ->
@@ -163,8 +166,7 @@ final class ClusterAdminCommands {
         }
     }
 
-    private static void print(
-            ClientCommand command, List<QuorumDescription.Voter> voters, String summary) {
+    private static void print(ClientCommand command, List<QuorumVoter> voters, String summary) {
         if (command.isJsonOutput()) {
             command.out()
                     .println(
@@ -183,20 +185,19 @@ final class ClusterAdminCommands {
     }
 
     /// Returns a voter as JSON.
-    static JsonBuilder json(QuorumDescription.Voter voter) {
+    static JsonBuilder json(QuorumVoter voter) {
         return JsonBuilder.object()
-                .put("id", voter.nodeId())
-                .put("peerId", voter.peerId())
-                .put("directoryId", voter.directoryId())
-                .put("address", voter.address())
-                .put(
-                        "matchIndex",
-                        voter.matchIndex().isPresent() ? voter.matchIndex().getAsLong() : null);
+                .put("id", voter.getNodeId())
+                .put("peerId", voter.getPeerId())
+                .put("directoryId", AdminResults.directoryId(voter))
+                .put("address", voter.getAddress())
+                .put("matchIndex", voter.hasMatchIndex() ? voter.getMatchIndex() : null);
     }
 
     /// Formats a voter in the syntax of `quorum.voters`.
-    static String line(QuorumDescription.Voter voter) {
-        return "voter %d@%s:%s".formatted(voter.nodeId(), voter.address(), voter.directoryId());
+    static String line(QuorumVoter voter) {
+        return "voter %d@%s:%s"
+                .formatted(voter.getNodeId(), voter.getAddress(), AdminResults.directoryId(voter));
     }
 
     /// `weir cluster drain`.
@@ -223,9 +224,11 @@ final class ClusterAdminCommands {
                     undo
                             ? client.admin()
                                     .alterConfigs(scope, Map.of(), List.of(BrokerCommand.DRAIN))
+                                    .getMetadataOffset()
                             : client.admin()
                                     .alterConfigs(
-                                            scope, Map.of(BrokerCommand.DRAIN, "true"), List.of());
+                                            scope, Map.of(BrokerCommand.DRAIN, "true"), List.of())
+                                    .getMetadataOffset();
             if (isJsonOutput()) {
                 out().println(
                                 JsonBuilder.object()
@@ -256,7 +259,7 @@ final class ClusterAdminCommands {
 
         @Override
         void run(WeirClient client) {
-            var offset = client.admin().removeBroker(nodeId);
+            var offset = client.admin().removeBroker(nodeId).getMetadataOffset();
             if (isJsonOutput()) {
                 out().println(
                                 JsonBuilder.object()

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.BrokerDescription;
 import dev.weir.api.v1.Membership;
+import dev.weir.api.v1.QuorumObserver;
 import dev.weir.api.v1.WatchMetadataResponse;
-import dev.weir.client.ClusterDescription;
-import dev.weir.client.QuorumDescription;
+import dev.weir.client.AdminResults;
 import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
@@ -65,47 +66,43 @@ final class ClusterCommand extends Subcommand.Group {
         @Override
         void run(WeirClient client) {
             var cluster = client.admin().describeCluster(true);
-            var controller =
-                    cluster.controllerId().isPresent() ? cluster.controllerId().getAsInt() : null;
+            var controller = cluster.hasControllerId() ? cluster.getControllerId() : null;
             if (isJsonOutput()) {
                 out().println(
                                 JsonBuilder.object()
-                                        .put("clusterId", cluster.clusterId())
+                                        .put("clusterId", cluster.getClusterId())
                                         .put("controllerId", controller)
-                                        .put("featureLevel", cluster.featureLevel())
-                                        .put("metadataOffset", cluster.metadataOffset())
+                                        .put("featureLevel", cluster.getFeatureLevel())
+                                        .put("metadataOffset", cluster.getMetadataOffset())
                                         .put(
                                                 "nodes",
-                                                cluster.brokers().stream()
+                                                cluster.getBrokersList().stream()
                                                         .map(Describe::json)
                                                         .toList()));
                 return;
             }
             out().printf(
                             "cluster %s, controller %s, feature level %d, metadata offset %d%n",
-                            cluster.clusterId(),
+                            cluster.getClusterId(),
                             controller == null ? "none" : controller,
-                            cluster.featureLevel(),
-                            cluster.metadataOffset());
-            for (var node : cluster.brokers()) {
+                            cluster.getFeatureLevel(),
+                            cluster.getMetadataOffset());
+            for (var node : cluster.getBrokersList()) {
                 out().printf(
                                 "node %d at %s: %s%s%s%n",
-                                node.nodeId(),
-                                node.address(),
+                                node.getNodeId(),
+                                node.getAddress(),
                                 controller == null
                                         ? "state unknown (no active controller)"
-                                        : node.isFenced() ? "fenced" : "serving",
-                                membershipText(node.membership()),
-                                node.info()
-                                        .map(Describe::versionText)
-                                        .orElse(node.isFenced() ? "" : ", but does not respond"));
+                                        : node.getFenced() ? "fenced" : "serving",
+                                membershipText(node.getMembership()),
+                                versionText(node));
             }
-            for (var node : cluster.brokers()) {
-                node.info()
-                        .map(ClusterDescription.NodeInfo::clockWarning)
-                        .filter(warning -> !warning.isEmpty())
-                        .ifPresent(
-                                warning -> out().println("node " + node.nodeId() + ": " + warning));
+            for (var node : cluster.getBrokersList()) {
+                var warning = node.getInfo().getClockWarning();
+                if (!warning.isEmpty()) {
+                    out().println("node " + node.getNodeId() + ": " + warning);
+                }
             }
         }
 
@@ -114,28 +111,32 @@ final class ClusterCommand extends Subcommand.Group {
             return name.equals("active") ? "" : ", " + name;
         }
 
-        private static String versionText(ClusterDescription.NodeInfo info) {
-            var commit = info.commit().isEmpty() ? "" : " (" + info.commit() + ")";
-            return ", weir " + info.version() + commit;
+        private static String versionText(BrokerDescription node) {
+            if (!node.hasInfo()) {
+                return node.getFenced() ? "" : ", but does not respond";
+            }
+            var info = node.getInfo();
+            var commit = info.getCommit().isEmpty() ? "" : " (" + info.getCommit() + ")";
+            return ", weir " + info.getVersion() + commit;
         }
 
-        private static JsonBuilder json(ClusterDescription.Broker node) {
+        private static JsonBuilder json(BrokerDescription node) {
             var json =
                     JsonBuilder.object()
-                            .put("id", node.nodeId())
-                            .put("address", node.address())
-                            .put("rack", node.rack())
-                            .put("fenced", node.isFenced())
-                            .put("membership", ReassignmentText.membership(node.membership()))
-                            .put("incarnation", node.incarnation())
-                            .put("responsive", node.info().isPresent());
-            node.info()
-                    .ifPresent(
-                            info ->
-                                    json.put("version", info.version())
-                                            .put("commit", info.commit())
-                                            .put("clockAheadMs", info.clockAheadMs())
-                                            .put("clockWarning", info.clockWarning()));
+                            .put("id", node.getNodeId())
+                            .put("address", node.getAddress())
+                            .put("rack", node.getRack())
+                            .put("fenced", node.getFenced())
+                            .put("membership", ReassignmentText.membership(node.getMembership()))
+                            .put("incarnation", AdminResults.hex(node.getIncarnation()))
+                            .put("responsive", node.hasInfo());
+            if (node.hasInfo()) {
+                var info = node.getInfo();
+                json.put("version", info.getVersion())
+                        .put("commit", info.getCommit())
+                        .put("clockAheadMs", info.getClockAheadMs())
+                        .put("clockWarning", info.getClockWarning());
+            }
             return json;
         }
     }
@@ -152,16 +153,16 @@ final class ClusterCommand extends Subcommand.Group {
         @Override
         void run(WeirClient client) {
             var quorum = client.admin().describeQuorum();
-            var leader = quorum.leaderId().isPresent() ? quorum.leaderId().getAsInt() : null;
+            var leader = quorum.hasLeaderId() ? quorum.getLeaderId() : null;
             var health = client.admin().explainCluster();
             var margin = health.hasQuorum() ? health.getQuorum() : null;
             if (isJsonOutput()) {
                 out().println(
                                 JsonBuilder.object()
                                         .put("leaderId", leader)
-                                        .put("term", quorum.term())
-                                        .put("committedIndex", quorum.committedIndex())
-                                        .put("appliedIndex", quorum.appliedIndex())
+                                        .put("term", quorum.getTerm())
+                                        .put("committedIndex", quorum.getCommittedIndex())
+                                        .put("appliedIndex", quorum.getAppliedIndex())
                                         .put(
                                                 "margin",
                                                 margin == null
@@ -169,12 +170,12 @@ final class ClusterCommand extends Subcommand.Group {
                                                         : ProtoJsonConverter.of(margin))
                                         .put(
                                                 "voters",
-                                                quorum.voters().stream()
+                                                quorum.getVotersList().stream()
                                                         .map(ClusterAdminCommands::json)
                                                         .toList())
                                         .put(
                                                 "observers",
-                                                quorum.observers().stream()
+                                                quorum.getObserversList().stream()
                                                         .map(Quorum::json)
                                                         .toList()));
                 return;
@@ -182,23 +183,25 @@ final class ClusterCommand extends Subcommand.Group {
             out().printf(
                             "leader %s, term %d, committed %d, applied %d%n",
                             leader == null ? "none" : leader,
-                            quorum.term(),
-                            quorum.committedIndex(),
-                            quorum.appliedIndex());
-            quorum.voters().forEach(voter -> out().println(ClusterAdminCommands.line(voter)));
-            for (var voter : quorum.voters()) {
+                            quorum.getTerm(),
+                            quorum.getCommittedIndex(),
+                            quorum.getAppliedIndex());
+            quorum.getVotersList()
+                    .forEach(voter -> out().println(ClusterAdminCommands.line(voter)));
+            for (var voter : quorum.getVotersList()) {
                 boolean isUnavailable =
-                        health.getQuorum().getUnavailableVotersList().contains(voter.nodeId());
+                        health.getQuorum().getUnavailableVotersList().contains(voter.getNodeId());
                 out().printf(
                                 "node %d (voter): %s%s%n",
-                                voter.nodeId(),
-                                progress(voter.matchIndex()),
+                                voter.getNodeId(),
+                                progress(voter.hasMatchIndex(), voter.getMatchIndex()),
                                 isUnavailable ? ", NOT IN CONTACT with the controller" : "");
             }
-            for (var observer : quorum.observers()) {
+            for (var observer : quorum.getObserversList()) {
                 out().printf(
                                 "node %d (observer): %s%n",
-                                observer.nodeId(), progress(observer.matchIndex()));
+                                observer.getNodeId(),
+                                progress(observer.hasMatchIndex(), observer.getMatchIndex()));
             }
             out().println(
                             "voters that may still fail: "
@@ -207,15 +210,14 @@ final class ClusterCommand extends Subcommand.Group {
                                             : margin.getSpareVoters()));
         }
 
-        private static String progress(OptionalLong matchIndex) {
-            return "last index " + (matchIndex.isPresent() ? matchIndex.getAsLong() : "unknown");
+        private static String progress(boolean isKnown, long matchIndex) {
+            return "last index " + (isKnown ? matchIndex : "unknown");
         }
 
-        private static JsonBuilder json(QuorumDescription.Observer observer) {
-            var index = observer.matchIndex();
+        private static JsonBuilder json(QuorumObserver observer) {
             return JsonBuilder.object()
-                    .put("id", observer.nodeId())
-                    .put("matchIndex", index.isPresent() ? index.getAsLong() : null);
+                    .put("id", observer.getNodeId())
+                    .put("matchIndex", observer.hasMatchIndex() ? observer.getMatchIndex() : null);
         }
     }
 

@@ -63,7 +63,7 @@ final class ClusterConfigCommand extends ClientCommand {
             }
             json.put("deletionPlan", ConfigChangeConfirmer.json(response.get().getDeletionPlan()));
         }
-        var values = client.admin().describeConfigs(scope);
+        var values = client.admin().describeConfigs(scope).getConfigsList();
         if (isJsonOutput()) {
             out().println(json.put("configs", ConfigFormatter.json(values)));
             return;

@@ -1,33 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.client.ConfigValue;
+import dev.weir.api.v1.ConfigEntry;
 import dev.weir.metadata.config.ConfigUnit;
 
 import java.util.List;
+import java.util.Locale;
 
 /// Formats configuration values with their sources, for the commands that show them.
 final class ConfigFormatter {
 
     private ConfigFormatter() {}
 
-    static TextTable table(List<ConfigValue> values) {
+    static TextTable table(List<ConfigEntry> values) {
         var table = new TextTable("KEY", "VALUE", "SOURCE");
         for (var value : values) {
             table.add(
-                    value.name(), ConfigUnit.describe(value.name(), value.value()), value.source());
+                    value.getName(),
+                    ConfigUnit.describe(value.getName(), value.getValue()),
+                    source(value));
         }
         return table;
     }
 
-    static List<JsonBuilder> json(List<ConfigValue> values) {
+    /// Returns where a value is set, such as `default` or `topic`.
+    static String source(ConfigEntry value) {
+        return value.getSource().name().replace("CONFIG_SOURCE_", "").toLowerCase(Locale.ROOT);
+    }
+
+    static List<JsonBuilder> json(List<ConfigEntry> values) {
         return values.stream().map(ConfigFormatter::json).toList();
     }
 
-    private static JsonBuilder json(ConfigValue value) {
+    private static JsonBuilder json(ConfigEntry value) {
         return JsonBuilder.object()
-                .put("name", value.name())
-                .put("value", value.value())
-                .put("source", value.source());
+                .put("name", value.getName())
+                .put("value", value.getValue())
+                .put("source", source(value));
     }
 }

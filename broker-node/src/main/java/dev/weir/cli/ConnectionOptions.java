@@ -4,6 +4,7 @@ package dev.weir.cli;
 import dev.weir.broker.security.authn.LoginFailure;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.Profile;
 import dev.weir.client.tls.TlsException;
@@ -128,7 +129,8 @@ final class ConnectionOptions {
         if (failure instanceof ClientException.HandshakeFailed handshake) {
             return Optional.of(describe(handshake));
         }
-        if (failure instanceof ClientException e && e.reason().equals("UNAUTHENTICATED")) {
+        if (failure instanceof ClientException e
+                && e.reason().equals(ErrorReasons.UNAUTHENTICATED)) {
             var remedy =
                     String.valueOf(e.getMessage()).contains(LoginFailure.USER_BLOCKED.message())
                             ? "ask an administrator to run 'weir user unblock'"

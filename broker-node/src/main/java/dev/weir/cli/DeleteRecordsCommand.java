@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.client.DeletedRecords;
+import dev.weir.api.v1.PartitionDescription;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
@@ -102,8 +102,11 @@ final class DeleteRecordsCommand extends ClientCommand {
         var position = before.position();
         var admin = client.admin();
         var partitions = PartitionArgumentResolver.partitions(client, topic, partition);
-        var logs = new HashMap<Integer, TopicDescription.Partition>();
-        admin.describeTopic(topic).partitions().forEach(log -> logs.put(log.partition(), log));
+        var logs = new HashMap<Integer, PartitionDescription>();
+        admin.describeTopic(topic)
+                .getTopic()
+                .getPartitionsList()
+                .forEach(log -> logs.put(log.getPartition(), log));
         if (dryRun) {
             report(preview(client, partitions, position), logs);
             err().println("dry run: nothing was deleted");
@@ -111,15 +114,19 @@ final class DeleteRecordsCommand extends ClientCommand {
         }
         var positions = new LinkedHashMap<TopicPartition, StartPosition>();
         partitions.forEach(each -> positions.put(each, position));
-        var results = admin.deleteRecords(positions);
+        var results = admin.deleteRecords(positions).getPartitionsList();
         var deleted =
                 results.stream()
-                        .filter(result -> result.failure() == null)
-                        .map(result -> new Deletion(result.partition(), result.logStartOffset()))
+                        .filter(result -> AdminResults.failure(result) == null)
+                        .map(
+                                result ->
+                                        new Deletion(
+                                                AdminResults.topicPartition(result),
+                                                result.getLogStartOffset()))
                         .toList();
         report(deleted, logs);
         results.stream()
-                .map(DeletedRecords::failure)
+                .map(AdminResults::failure)
                 .filter(Objects::nonNull)
                 .findFirst()
                 .ifPresent(
@@ -158,7 +165,7 @@ final class DeleteRecordsCommand extends ClientCommand {
     /// Prints the results.
     ///
     /// @param logs the state of the partitions before the deletion
-    private void report(List<Deletion> deleted, Map<Integer, TopicDescription.Partition> logs) {
+    private void report(List<Deletion> deleted, Map<Integer, PartitionDescription> logs) {
         if (isJsonOutput()) {
             var each = deleted.stream().map(result -> json(result, records(result, logs))).toList();
             out().println(
@@ -180,13 +187,11 @@ final class DeleteRecordsCommand extends ClientCommand {
 
     /// Returns the number of offsets deleted, which for a compacted topic may exceed the number of
     /// records. Empty if the leader did not report the previous log start offset.
-    private static OptionalLong records(
-            Deletion deleted, Map<Integer, TopicDescription.Partition> logs) {
+    private static OptionalLong records(Deletion deleted, Map<Integer, PartitionDescription> logs) {
         var log = logs.get(deleted.partition().partition());
-        return log == null || log.logStartOffset().isEmpty()
+        return log == null || !log.hasLogStartOffset()
                 ? OptionalLong.empty()
-                : OptionalLong.of(
-                        Math.max(0, deleted.logStartOffset() - log.logStartOffset().getAsLong()));
+                : OptionalLong.of(Math.max(0, deleted.logStartOffset() - log.getLogStartOffset()));
     }
 
     private static JsonBuilder json(Deletion deleted, OptionalLong records) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.ElectedPartition;
 import dev.weir.api.v1.UncleanElectionPreview;
 import dev.weir.client.Admin;
-import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
 import org.jspecify.annotations.Nullable;
@@ -73,7 +73,9 @@ final class ElectLeadersCommand extends ClientCommand {
             if (confirmation.isDryRun()) {
                 throw new CommandFailedException("--dry-run requires --unclean");
             }
-            print(client.admin().electLeaders(topic, partitions, false), List.of());
+            print(
+                    client.admin().electLeaders(topic, partitions, false).getElectedList(),
+                    List.of());
         } else if (topic == null) {
             throw new CommandFailedException(
                     "--unclean requires --topic because it can lose records; preferably specify"
@@ -84,7 +86,7 @@ final class ElectLeadersCommand extends ClientCommand {
     }
 
     private void electUnclean(Admin admin, String name) {
-        var previews = admin.previewUncleanElection(name, partitions);
+        var previews = admin.previewUncleanElection(name, partitions).getPreviewsList();
         if (!isJsonOutput()) {
             for (var preview : previews) {
                 out().println(preview.getTopic() + "-" + preview.getPartition() + ":");
@@ -106,13 +108,14 @@ final class ElectLeadersCommand extends ClientCommand {
                 print(List.of(), previews);
             }
             ConfirmationOptions.prompt(this, "an unclean election can lose acknowledged records");
-            if (!leaders(admin.previewUncleanElection(name, shown)).equals(leaders(previews))) {
+            if (!leaders(admin.previewUncleanElection(name, shown).getPreviewsList())
+                    .equals(leaders(previews))) {
                 throw new CommandFailedException(
                         "the replicas have changed since the preview, so nothing was changed: run"
                                 + " the command again");
             }
         }
-        var elected = admin.electLeaders(name, shown, true);
+        var elected = admin.electLeaders(name, shown, true).getElectedList();
         print(elected, previews);
         if (!elected.isEmpty()) {
             err().println(
@@ -125,9 +128,15 @@ final class ElectLeadersCommand extends ClientCommand {
         return previews.stream().map(UncleanElectionPreview::getLeader).toList();
     }
 
-    private void print(List<TopicPartition> elected, List<UncleanElectionPreview> previews) {
+    private void print(List<ElectedPartition> elected, List<UncleanElectionPreview> previews) {
         if (!isJsonOutput()) {
-            elected.forEach(partition -> out().println("elected " + partition));
+            elected.forEach(
+                    partition ->
+                            out().println(
+                                            "elected "
+                                                    + partition.getTopic()
+                                                    + "-"
+                                                    + partition.getPartition()));
             out().printf("changed the leader of %d partition(s)%n", elected.size());
             return;
         }
@@ -140,9 +149,9 @@ final class ElectLeadersCommand extends ClientCommand {
         out().println(json);
     }
 
-    private static JsonBuilder json(TopicPartition partition) {
+    private static JsonBuilder json(ElectedPartition partition) {
         return JsonBuilder.object()
-                .put("topic", partition.topic())
-                .put("partition", partition.partition());
+                .put("topic", partition.getTopic())
+                .put("partition", partition.getPartition());
     }
 }

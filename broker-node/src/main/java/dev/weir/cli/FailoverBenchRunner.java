@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.PartitionDescription;
 import dev.weir.cli.FailoverBenchPlan.PartitionInfo;
 import dev.weir.cli.FailoverBenchPlan.Victim;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
@@ -104,10 +105,9 @@ final class FailoverBenchRunner {
             var leaderAfter =
                     client.admin()
                             .describeTopic(topic)
-                            .partitions()
-                            .get(plan.partition())
-                            .leader()
-                            .orElse(0);
+                            .getTopic()
+                            .getPartitions(plan.partition())
+                            .getLeader();
             var recoveryStartNs = System.nanoTime();
             recover(plan.node());
             awaitInSync();
@@ -163,7 +163,7 @@ final class FailoverBenchRunner {
     }
 
     private int controllerOrZero() {
-        return client.admin().describeCluster().controllerId().orElse(0);
+        return client.admin().describeCluster().getControllerId();
     }
 
     private List<PartitionInfo> partitionInfos() {
@@ -171,14 +171,14 @@ final class FailoverBenchRunner {
                 .map(
                         partition ->
                                 new PartitionInfo(
-                                        partition.partition(),
-                                        partition.leader(),
-                                        new TreeSet<>(partition.isr())))
+                                        partition.getPartition(),
+                                        AdminResults.leader(partition),
+                                        new TreeSet<>(partition.getIsrList())))
                 .toList();
     }
 
-    private List<TopicDescription.Partition> describe() {
-        return client.admin().describeTopic(topic).partitions();
+    private List<PartitionDescription> describe() {
+        return client.admin().describeTopic(topic).getTopic().getPartitionsList();
     }
 
     private void awaitInSync() {
@@ -189,8 +189,8 @@ final class FailoverBenchRunner {
                         describe().stream()
                                 .allMatch(
                                         partition ->
-                                                partition.isr().size() == REPLICAS
-                                                        && partition.leader().isPresent()));
+                                                partition.getIsrCount() == REPLICAS
+                                                        && partition.hasLeader()));
     }
 
     private void injectFailure(int node) {

@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.client.GroupDescription;
+import dev.weir.api.v1.Assignor;
+import dev.weir.api.v1.DescribeGroupResponse;
+import dev.weir.api.v1.GroupKind;
+import dev.weir.api.v1.GroupMember;
+import dev.weir.api.v1.GroupPartition;
+import dev.weir.api.v1.GroupState;
+import dev.weir.client.AdminResults;
 import dev.weir.client.OffsetReset;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
@@ -16,7 +22,6 @@ import picocli.CommandLine.Parameters;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.OptionalLong;
 
 /// The `weir group` command group, which lists, describes, configures and deletes consumer groups
@@ -45,17 +50,17 @@ final class GroupCommand extends Subcommand.Group {
     static final class ListGroups extends ClientCommand {
         @Override
         void run(WeirClient client) {
-            var groups = client.admin().listGroups();
+            var groups = client.admin().listGroups().getGroupsList();
             if (isJsonOutput()) {
                 var listed =
                         groups.stream()
                                 .map(
                                         group ->
                                                 JsonBuilder.object()
-                                                        .put("group", group.groupId())
-                                                        .put("state", lowerCaseName(group.state()))
-                                                        .put("members", group.memberCount())
-                                                        .put("kind", kind(group.isClassic())))
+                                                        .put("group", group.getGroup())
+                                                        .put("state", stateName(group.getState()))
+                                                        .put("members", group.getMembers())
+                                                        .put("kind", kind(group.getKind())))
                                 .toList();
                 out().println(JsonBuilder.object().put("groups", listed));
                 return;
@@ -64,10 +69,10 @@ final class GroupCommand extends Subcommand.Group {
             groups.forEach(
                     group ->
                             table.add(
-                                    group.groupId(),
-                                    kind(group.isClassic()),
-                                    lowerCaseName(group.state()),
-                                    group.memberCount()));
+                                    group.getGroup(),
+                                    kind(group.getKind()),
+                                    stateName(group.getState()),
+                                    group.getMembers()));
             table.print(out());
         }
     }
@@ -98,101 +103,109 @@ final class GroupCommand extends Subcommand.Group {
             }
             out().printf(
                             "group %s: %s, %d member(s), %s, coordinator %d%n",
-                            group.groupId(),
-                            lowerCaseName(group.state()),
-                            group.members().size(),
+                            group.getGroup(),
+                            stateName(group.getState()),
+                            group.getMembersCount(),
                             assignmentText(group),
-                            group.coordinator());
-            if (!group.members().isEmpty()) {
+                            group.getCoordinator());
+            if (!group.getMembersList().isEmpty()) {
                 members(group).print(out());
             }
-            if (!group.partitions().isEmpty()) {
+            if (!group.getPartitionsList().isEmpty()) {
                 partitions(group).print(out());
             }
         }
 
-        private static String assignmentText(GroupDescription group) {
-            if (!group.isClassic()) {
-                return "assignor " + lowerCaseName(group.assignor());
+        private static String assignmentText(DescribeGroupResponse group) {
+            if (group.getKind() != GroupKind.GROUP_KIND_CLASSIC) {
+                return "assignor " + assignorName(group.getAssignor());
             }
-            return group.protocol().isEmpty()
+            return group.getProtocol().isEmpty()
                     ? "classic"
-                    : "classic " + group.protocolType() + " using " + group.protocol();
+                    : "classic " + group.getProtocolType() + " using " + group.getProtocol();
         }
 
-        private static TextTable members(GroupDescription group) {
+        private static TextTable members(DescribeGroupResponse group) {
             var table =
                     new TextTable("MEMBER", "CLIENT", "HOST", "INSTANCE", "STATE", "PARTITIONS");
-            for (var member : group.members()) {
+            for (var member : group.getMembersList()) {
                 table.add(
-                        member.id(),
-                        member.clientId(),
-                        member.host(),
-                        member.groupInstanceId(),
+                        member.getMemberId(),
+                        member.getClientId(),
+                        member.getHost(),
+                        member.getInstanceId(),
                         state(member),
-                        group.partitions().stream()
-                                .filter(partition -> partition.owner().equals(member.id()))
+                        group.getPartitionsList().stream()
+                                .filter(
+                                        partition ->
+                                                partition.getOwner().equals(member.getMemberId()))
                                 .count());
             }
             return table;
         }
 
-        private static String state(GroupDescription.Member member) {
-            if (!member.isConnected()) {
+        private static String state(GroupMember member) {
+            if (!member.getConnected()) {
                 return "disconnected";
             }
-            return member.isStandby() ? "standby" : "reading";
+            return member.getStandby() ? "standby" : "reading";
         }
 
-        private static TextTable partitions(GroupDescription group) {
+        private static TextTable partitions(DescribeGroupResponse group) {
             var table =
                     new TextTable(
                             "TOPIC", "PARTITION", "COMMITTED", "HIGH WATERMARK", "LAG", "OWNER");
-            for (var partition : group.partitions()) {
+            for (var partition : group.getPartitionsList()) {
                 table.add(
-                        partition.partition().topic(),
-                        partition.partition().partition(),
-                        partition.committedOffset(),
-                        partition.highWatermark(),
-                        partition.lag(),
-                        partition.owner());
+                        partition.getTopic(),
+                        partition.getPartition(),
+                        AdminResults.committedOffset(partition),
+                        AdminResults.highWatermark(partition),
+                        AdminResults.lag(partition),
+                        partition.getOwner());
             }
             return table;
         }
 
-        private static JsonBuilder json(GroupDescription group) {
+        private static JsonBuilder json(DescribeGroupResponse group) {
             return JsonBuilder.object()
-                    .put("group", group.groupId())
-                    .put("state", lowerCaseName(group.state()))
-                    .put("coordinator", group.coordinator())
-                    .put("kind", kind(group.isClassic()))
-                    .put("assignor", group.isClassic() ? null : lowerCaseName(group.assignor()))
-                    .put("protocolType", orNull(group.protocolType()))
-                    .put("protocol", orNull(group.protocol()))
-                    .put("members", group.members().stream().map(Describe::json).toList())
-                    .put("partitions", group.partitions().stream().map(Describe::json).toList());
+                    .put("group", group.getGroup())
+                    .put("state", stateName(group.getState()))
+                    .put("coordinator", group.getCoordinator())
+                    .put("kind", kind(group.getKind()))
+                    .put(
+                            "assignor",
+                            group.getKind() == GroupKind.GROUP_KIND_CLASSIC
+                                    ? null
+                                    : assignorName(group.getAssignor()))
+                    .put("protocolType", orNull(group.getProtocolType()))
+                    .put("protocol", orNull(group.getProtocol()))
+                    .put("members", group.getMembersList().stream().map(Describe::json).toList())
+                    .put(
+                            "partitions",
+                            group.getPartitionsList().stream().map(Describe::json).toList());
         }
 
-        private static JsonBuilder json(GroupDescription.Member member) {
+        private static JsonBuilder json(GroupMember member) {
             return JsonBuilder.object()
-                    .put("id", member.id())
-                    .put("clientId", member.clientId())
-                    .put("host", orNull(member.host()))
-                    .put("instanceId", orNull(member.groupInstanceId()))
-                    .put("epoch", member.epoch())
+                    .put("id", member.getMemberId())
+                    .put("clientId", member.getClientId())
+                    .put("host", orNull(member.getHost()))
+                    .put("instanceId", orNull(member.getInstanceId()))
+                    .put("epoch", member.getMemberEpoch())
                     .put("state", state(member))
-                    .put("topics", member.topics())
-                    .put("topicPattern", orNull(member.topicPattern()));
+                    .put("topics", member.getSubscription().getTopicsList())
+                    .put("topicPattern", orNull(member.getSubscription().getTopicPattern()));
         }
 
-        private static JsonBuilder json(GroupDescription.Partition partition) {
+        private static JsonBuilder json(GroupPartition partition) {
             return JsonBuilder.object()
-                    .put("topic", partition.partition().topic())
-                    .put("partition", partition.partition().partition())
-                    .put("owner", orNull(partition.owner()))
-                    .put("committed", orNull(partition.committedOffset()))
-                    .put("highWatermark", orNull(partition.highWatermark()))
-                    .put("lag", orNull(partition.lag()));
+                    .put("topic", partition.getTopic())
+                    .put("partition", partition.getPartition())
+                    .put("owner", orNull(partition.getOwner()))
+                    .put("committed", orNull(AdminResults.committedOffset(partition)))
+                    .put("highWatermark", orNull(AdminResults.highWatermark(partition)))
+                    .put("lag", orNull(AdminResults.lag(partition)));
         }
     }
 
@@ -377,12 +390,26 @@ final class GroupCommand extends Subcommand.Group {
         }
     }
 
-    private static String kind(boolean isClassic) {
-        return isClassic ? "classic" : "consumer";
+    private static String kind(GroupKind kind) {
+        return kind == GroupKind.GROUP_KIND_CLASSIC ? "classic" : "consumer";
     }
 
-    private static String lowerCaseName(Enum<?> value) {
-        return value.name().toLowerCase(Locale.ROOT);
+    private static String stateName(GroupState state) {
+        return switch (state) {
+            case GROUP_STATE_EMPTY -> "empty";
+            case GROUP_STATE_RECONCILING -> "reconciling";
+            case GROUP_STATE_STABLE -> "stable";
+            case GROUP_STATE_UNSPECIFIED, UNRECOGNIZED -> "unknown";
+        };
+    }
+
+    private static String assignorName(Assignor assignor) {
+        return switch (assignor) {
+            case ASSIGNOR_UNIFORM -> "uniform";
+            case ASSIGNOR_RANGE -> "range";
+            case ASSIGNOR_RACK -> "rack";
+            case ASSIGNOR_STICKY, ASSIGNOR_UNSPECIFIED, UNRECOGNIZED -> "sticky";
+        };
     }
 
     private static @Nullable Long orNull(OptionalLong number) {

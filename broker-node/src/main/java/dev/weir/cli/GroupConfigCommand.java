@@ -50,10 +50,10 @@ final class GroupConfigCommand extends ClientCommand {
         if (!configs.isEmpty() || !removed.isEmpty()) {
             client.admin().alterConfigs(scope, configs, removed);
         }
-        var values = client.admin().describeConfigs(scope);
+        var values = client.admin().describeConfigs(scope).getConfigsList();
         if (isJsonOutput()) {
             var json = JsonBuilder.object();
-            values.forEach(value -> json.put(value.name(), value.value()));
+            values.forEach(value -> json.put(value.getName(), value.getValue()));
             out().println(JsonBuilder.object().put("group", group).put("configs", json));
             return;
         }

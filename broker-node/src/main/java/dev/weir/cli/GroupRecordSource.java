@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.GroupPartition;
 import dev.weir.client.Admin;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ConsumerRebalanceListener;
 import dev.weir.client.ConsumerRecord;
-import dev.weir.client.GroupDescription;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
@@ -111,7 +113,7 @@ final class GroupRecordSource implements ConsumeRecordSource {
                 seekToStart(uncommitted, start);
                 seekToStart(addedPartitions, StartPosition.EARLIEST);
             } catch (ClientException.Rejected e) {
-                throw e.reason().equals("OFFSET_OUT_OF_RANGE") ? outOfRange(e) : e;
+                throw e.reason().equals(ErrorReasons.OFFSET_OUT_OF_RANGE) ? outOfRange(e) : e;
             }
         }
     }
@@ -161,9 +163,9 @@ final class GroupRecordSource implements ConsumeRecordSource {
         var read = new HashMap<TopicPartition, Long>();
         if (!consumer.assignment().containsAll(endOffsets.keySet())) {
             for (var partition : committed()) {
-                partition
-                        .committedOffset()
-                        .ifPresent(offset -> read.put(partition.partition(), offset));
+                AdminResults.committedOffset(partition)
+                        .ifPresent(
+                                offset -> read.put(AdminResults.topicPartition(partition), offset));
             }
         }
         for (var partition : consumer.assignment()) {
@@ -174,11 +176,11 @@ final class GroupRecordSource implements ConsumeRecordSource {
                 .removeIf(end -> read.getOrDefault(end.getKey(), 0L) >= end.getValue());
     }
 
-    private List<GroupDescription.Partition> committed() {
+    private List<GroupPartition> committed() {
         try {
-            return admin.describeGroup(group).partitions();
+            return admin.describeGroup(group).getPartitionsList();
         } catch (ClientException.Rejected e) {
-            if (e.reason().equals("UNKNOWN_GROUP")) {
+            if (e.reason().equals(ErrorReasons.UNKNOWN_GROUP)) {
                 // The group does not exist yet because this member, its first, is still joining.
                 return List.of();
             }

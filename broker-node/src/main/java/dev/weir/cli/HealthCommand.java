@@ -5,6 +5,7 @@ import dev.weir.api.v1.ClusterFinding;
 import dev.weir.api.v1.ExplainClusterResponse;
 import dev.weir.api.v1.HealthStatus;
 import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.WeirClient;
 
 import picocli.CommandLine.Command;
@@ -94,7 +95,8 @@ final class HealthCommand extends ClientCommand {
         try {
             return client.admin().explainCluster();
         } catch (ClientException.Unreachable | ClientException.Rejected e) {
-            if (e.reason().equals("UNAUTHENTICATED") || e.reason().equals("ACL_DENIED")) {
+            if (e.reason().equals(ErrorReasons.UNAUTHENTICATED)
+                    || e.reason().equals(ErrorReasons.ACL_DENIED)) {
                 throw e;
             }
             return unknown("no response: " + e.getMessage());

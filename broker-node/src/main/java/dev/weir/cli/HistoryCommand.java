@@ -49,7 +49,7 @@ final class HistoryCommand extends ClientCommand {
         if (max < 1 || max > MAX_ENTRIES) {
             throw new CommandFailedException("--max " + max + ": use 1 to " + MAX_ENTRIES);
         }
-        var changes = client.admin().listChanges(text, max);
+        var changes = client.admin().listChanges(text, max).getChangesList();
         if (isJsonOutput()) {
             changes.forEach(change -> out().println(ProtoJsonConverter.of(change)));
             return;

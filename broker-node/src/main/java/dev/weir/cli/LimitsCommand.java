@@ -55,7 +55,7 @@ final class LimitsCommand extends ClientCommand {
     @Override
     void run(WeirClient client) {
         var nodes =
-                client.admin().describeNodes().stream()
+                client.admin().describeNodes().getNodesList().stream()
                         .filter(node -> nodeId == null || nodeId == node.getNodeId())
                         .toList();
         if (nodeId != null && nodes.isEmpty()) {

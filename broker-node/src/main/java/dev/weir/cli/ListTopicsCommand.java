@@ -5,7 +5,8 @@ import static java.util.stream.Collectors.toMap;
 
 import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.TopicImage;
-import dev.weir.client.TopicListing;
+import dev.weir.api.v1.TopicListing;
+import dev.weir.client.AdminResults;
 import dev.weir.client.WeirClient;
 
 import picocli.CommandLine.Command;
@@ -40,9 +41,9 @@ final class ListTopicsCommand extends ClientCommand {
 
     @Override
     void run(WeirClient client) {
-        var topics = client.admin().listTopics(false);
+        var topics = client.admin().listTopics(false).getTopicsList();
         if (!isLong && !isJsonOutput()) {
-            topics.forEach(topic -> out().println(topic.name()));
+            topics.forEach(topic -> out().println(topic.getName()));
             return;
         }
         // A single request, regardless of the number of topics.
@@ -66,13 +67,13 @@ final class ListTopicsCommand extends ClientCommand {
         for (var topic : topics) {
             var image = image(images, topic);
             table.add(
-                    topic.name(),
-                    topic.partitions(),
-                    topic.replicationFactor(),
+                    topic.getName(),
+                    topic.getPartitions(),
+                    topic.getReplicationFactor(),
                     count(image, ListTopicsCommand::isUnderReplicated),
                     count(image, partition -> !partition.hasLeader()),
                     count(image, ListTopicsCommand::isReassigning),
-                    directoryId(topic.id()));
+                    directoryId(AdminResults.hex(topic.getId())));
         }
         table.print(out());
     }
@@ -80,16 +81,16 @@ final class ListTopicsCommand extends ClientCommand {
     /// Returns the topic's image, or an empty one. A topic that was just created or deleted may be
     /// in only one of the two responses.
     private static TopicImage image(Map<String, TopicImage> images, TopicListing topic) {
-        return images.getOrDefault(topic.name(), TopicImage.getDefaultInstance());
+        return images.getOrDefault(topic.getName(), TopicImage.getDefaultInstance());
     }
 
     private static JsonBuilder json(TopicListing topic, TopicImage image) {
         return JsonBuilder.object()
-                .put("topic", topic.name())
-                .put("topicId", topic.id())
-                .put("directoryId", directoryId(topic.id()))
-                .put("partitions", topic.partitions())
-                .put("replicationFactor", topic.replicationFactor())
+                .put("topic", topic.getName())
+                .put("topicId", AdminResults.hex(topic.getId()))
+                .put("directoryId", directoryId(AdminResults.hex(topic.getId())))
+                .put("partitions", topic.getPartitions())
+                .put("replicationFactor", topic.getReplicationFactor())
                 .put(
                         "underReplicatedPartitions",
                         count(image, ListTopicsCommand::isUnderReplicated))

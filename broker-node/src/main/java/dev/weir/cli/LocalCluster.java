@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.BrokerDescription;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.client.ClientException;
-import dev.weir.client.ClusterDescription;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 
@@ -122,7 +123,7 @@ final class LocalCluster {
                 client.admin().createTopic(topic, false);
                 return;
             } catch (ClientException.Rejected e) {
-                if (!e.reason().equals("INVALID_REPLICATION_FACTOR")
+                if (!e.reason().equals(ErrorReasons.INVALID_REPLICATION_FACTOR)
                         || System.nanoTime() - deadlineNs > 0) {
                     throw e;
                 }
@@ -134,9 +135,9 @@ final class LocalCluster {
     private boolean areServing(WeirClient client) {
         try {
             var serving =
-                    client.admin().describeCluster().brokers().stream()
-                            .filter(broker -> !broker.isFenced())
-                            .map(ClusterDescription.Broker::nodeId)
+                    client.admin().describeCluster().getBrokersList().stream()
+                            .filter(broker -> !broker.getFenced())
+                            .map(BrokerDescription::getNodeId)
                             .collect(Collectors.toSet());
             return serving.containsAll(nodes.keySet());
         } catch (ClientException e) {

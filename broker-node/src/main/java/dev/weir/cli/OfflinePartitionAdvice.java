@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.client.TopicDescription;
+import dev.weir.api.v1.PartitionDescription;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -15,36 +15,36 @@ final class OfflinePartitionAdvice {
     private OfflinePartitionAdvice() {}
 
     /// Returns the advice for a partition, or empty if it has a leader.
-    static Optional<String> of(TopicDescription.Partition partition) {
-        return partition.leader().isPresent()
+    static Optional<String> of(PartitionDescription partition) {
+        return partition.hasLeader()
                 ? Optional.empty()
                 : Optional.of(
                         "partition %d is offline: %s"
-                                .formatted(partition.partition(), remedy(partition)));
+                                .formatted(partition.getPartition(), remedy(partition)));
     }
 
     /// Returns the advice for nodes that run but cannot open their logs, which a topic's
     /// description does not distinguish from nodes that are down. Empty if every partition has a
     /// leader.
-    static Optional<String> ifRunning(String topic, List<TopicDescription.Partition> partitions) {
+    static Optional<String> ifRunning(String topic, List<PartitionDescription> partitions) {
         return partitions.stream()
-                .filter(partition -> partition.leader().isEmpty())
+                .filter(partition -> !partition.hasLeader())
                 .findFirst()
                 .map(
                         partition ->
                                 "if the nodes are already running, 'weir explain partition %s %d' shows the cause"
-                                        .formatted(topic, partition.partition()));
+                                        .formatted(topic, partition.getPartition()));
     }
 
-    private static String remedy(TopicDescription.Partition partition) {
-        var members = new ArrayList<>(partition.isr());
-        members.addAll(partition.elr());
+    private static String remedy(PartitionDescription partition) {
+        var members = new ArrayList<>(partition.getIsrList());
+        members.addAll(partition.getElrList());
         if (!members.isEmpty()) {
             return "start node %s with its disks; one is enough".formatted(ids(members, " or "));
         }
-        if (!partition.recovering().isEmpty()) {
+        if (!partition.getRecoveringList().isEmpty()) {
             return "start node %s; all of them are needed, because the replica with the longest log becomes the leader"
-                    .formatted(ids(partition.recovering(), " and "));
+                    .formatted(ids(partition.getRecoveringList(), " and "));
         }
         return "no replica is known to have all committed records; 'weir cluster elect-leaders"
                 + " --unclean' elects the longest log and loses the records that it lacks; if"

@@ -3,13 +3,13 @@ package dev.weir.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.weir.api.v1.ConfigEntry;
+import dev.weir.api.v1.TopicDescription;
 import dev.weir.client.Acks;
 import dev.weir.client.ClientException;
-import dev.weir.client.ConfigValue;
 import dev.weir.client.Producer;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.Receipt;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 import dev.weir.record.Compression;
 
@@ -171,7 +171,7 @@ final class ProduceCommand extends ClientCommand {
         var startNs = System.nanoTime();
         var parser = recordParser();
         var inputFormat = inputFormat();
-        var description = client.admin().describeTopic(topic);
+        var description = client.admin().describeTopic(topic).getTopic();
         check(description);
         var progress = new ProgressLine(err());
         var config = ProducerConfig.DEFAULT.withAcks(acks).withCompression(compression);
@@ -232,16 +232,16 @@ final class ProduceCommand extends ClientCommand {
     }
 
     private void check(TopicDescription description) {
-        var partitions = description.partitions().size();
+        var partitions = description.getPartitionsCount();
         if (partition != null && (partition < 0 || partition >= partitions)) {
             throw new CommandFailedException(
                     "topic %s has no partition %d: use 0 to %d"
                             .formatted(topic, partition, partitions - 1));
         }
         var isCompacted =
-                description.configs().stream()
-                        .filter(config -> config.name().equals("cleanup.policy"))
-                        .map(ConfigValue::value)
+                description.getConfigsList().stream()
+                        .filter(config -> config.getName().equals("cleanup.policy"))
+                        .map(ConfigEntry::getValue)
                         .anyMatch(policy -> policy.contains("compact"));
         if (keys != null && !keys.deleted.isEmpty() && !isCompacted) {
             err().printf(

@@ -88,7 +88,7 @@ final class ProgressPoller {
     private Poll attempt(Supplier<Poll> poll) {
         try {
             // Nodes join and leave during these operations, so the addresses are refreshed too.
-            return isCurrent(admin.discoverCluster().metadataOffset()) ? poll.get() : stale();
+            return isCurrent(admin.discoverCluster().getMetadataOffset()) ? poll.get() : stale();
         } catch (ClientException.Unreachable e) {
             return new Poll.Pending("no node responds: " + e.getMessage(), true);
         } catch (ClientException.Rejected e) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.NewTopic;
 import dev.weir.client.Producer;
@@ -110,18 +111,19 @@ final class QuickstartCommand implements Callable<Integer> {
             var name = i == 1 ? TOPIC : TOPIC + "-" + i;
             cluster.createTopic(client, new NewTopic(name, 1, NODES, Map.of()), START_TIMEOUT);
             var deadlineNs = System.nanoTime() + START_TIMEOUT.toNanos();
-            var partition = client.admin().describeTopic(name).partitions().getFirst();
-            while (partition.isr().size() < NODES || partition.leader().isEmpty()) {
+            var partition = client.admin().describeTopic(name).getTopic().getPartitions(0);
+            while (partition.getIsrCount() < NODES || !partition.hasLeader()) {
                 if (System.nanoTime() - deadlineNs > 0) {
                     throw new CommandFailedException(
                             "timed out waiting for the replicas of %s to be in sync: %s"
                                     .formatted(name, partition));
                 }
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
-                partition = client.admin().describeTopic(name).partitions().getFirst();
+                partition = client.admin().describeTopic(name).getTopic().getPartitions(0);
             }
-            var leader = partition.leader().getAsInt();
-            if (client.admin().describeCluster().controllerId().orElse(leader) != leader) {
+            var leader = partition.getLeader();
+            if (AdminResults.controllerId(client.admin().describeCluster()).orElse(leader)
+                    != leader) {
                 printStatus(
                         "created topic %s with a replica on each node; node %d is the leader",
                         name, leader);

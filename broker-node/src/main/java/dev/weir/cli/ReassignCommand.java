@@ -77,7 +77,8 @@ final class ReassignCommand extends ClientCommand {
         var targets = targets(admin);
         new ReassignmentRunner(this, admin, wait)
                 .run(
-                        validateOnly -> admin.reassignments().reassign(targets, validateOnly),
+                        validateOnly ->
+                                admin.reassignments().reassign(targets, validateOnly).getPlan(),
                         isDryRun,
                         new ReassignmentRunner.Scope(topic == null ? "" : topic, targets),
                         "nothing to change: the partitions have these replicas, or are being"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.BrokerDescription;
 import dev.weir.api.v1.ListReassignmentsResponse;
 import dev.weir.api.v1.Membership;
 import dev.weir.api.v1.NodeMembership;
@@ -9,7 +10,6 @@ import dev.weir.api.v1.ReassignmentPlan;
 import dev.weir.api.v1.ReassignmentState;
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.client.Admin;
-import dev.weir.client.ClusterDescription;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.TopicPartition;
 import dev.weir.metadata.config.ConfigKeys;
@@ -118,9 +118,9 @@ record ReassignmentRunner(ClientCommand command, Admin admin, WaitOptions option
             return new ProgressPoller.Poll.Complete();
         }
         var live =
-                admin.describeCluster().brokers().stream()
-                        .filter(broker -> !broker.isFenced())
-                        .map(ClusterDescription.Broker::nodeId)
+                admin.describeCluster().getBrokersList().stream()
+                        .filter(broker -> !broker.getFenced())
+                        .map(BrokerDescription::getNodeId)
                         .filter(joining::contains)
                         .toList();
         if (live.isEmpty()) {
@@ -138,8 +138,11 @@ record ReassignmentRunner(ClientCommand command, Admin admin, WaitOptions option
 
     private boolean isBalanceOnJoinEnabled() {
         var key = ConfigKeys.REPLICA_BALANCE_ON_JOIN_ENABLE.name();
-        return admin.describeConfigs(new ConfigResource.Cluster()).stream()
-                .noneMatch(each -> each.name().equals(key) && !Boolean.parseBoolean(each.value()));
+        return admin.describeConfigs(new ConfigResource.Cluster()).getConfigsList().stream()
+                .noneMatch(
+                        each ->
+                                each.getName().equals(key)
+                                        && !Boolean.parseBoolean(each.getValue()));
     }
 
     private void await(

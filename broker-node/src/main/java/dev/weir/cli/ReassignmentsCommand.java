@@ -4,6 +4,7 @@ package dev.weir.cli;
 import dev.weir.api.v1.ListReassignmentsResponse;
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.client.Admin;
+import dev.weir.client.AdminResults;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.ConfigUnit;
@@ -131,9 +132,9 @@ final class ReassignmentsCommand extends ClientCommand {
             return ReassignCommand.select(admin, name, partitions);
         }
         var reassigning =
-                admin.describeTopic(name).partitions().stream()
-                        .filter(partition -> partition.isReassigning())
-                        .map(partition -> new TopicPartition(name, partition.partition()))
+                admin.describeTopic(name).getTopic().getPartitionsList().stream()
+                        .filter(AdminResults::isReassigning)
+                        .map(partition -> new TopicPartition(name, partition.getPartition()))
                         .toList();
         if (reassigning.isEmpty()) {
             throw new CommandFailedException(

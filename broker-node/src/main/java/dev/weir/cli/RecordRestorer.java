@@ -75,9 +75,9 @@ final class RecordRestorer {
         this.fromOffset = fromOffset;
         this.nextOffset = fromOffset;
         this.batchBytes =
-                client.admin().describeTopic(topic).configs().stream()
-                        .filter(config -> config.name().equals("max.message.bytes"))
-                        .map(config -> Long.parseLong(config.value()))
+                client.admin().describeTopic(topic).getTopic().getConfigsList().stream()
+                        .filter(config -> config.getName().equals("max.message.bytes"))
+                        .map(config -> Long.parseLong(config.getValue()))
                         .map(max -> Math.clamp(max, MIN_BATCH_BYTES, CONFIG.batchBytes()))
                         .findFirst()
                         .orElse(CONFIG.batchBytes());

@@ -2,8 +2,9 @@
 package dev.weir.cli;
 
 import dev.weir.api.v1.FindingCode;
+import dev.weir.api.v1.SalvagePartitionResponse;
 import dev.weir.client.ClientException;
-import dev.weir.client.SalvageResult;
+import dev.weir.client.SalvageMode;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
@@ -95,7 +96,7 @@ final class SalvageCommand extends ClientCommand {
                     command.commandLine(), "specify either TOPIC, or --all without --partition");
         }
         var partitions = topic == null ? leaderlessPartitions(client) : partitionsOf(client, topic);
-        var results = new TreeMap<String, Map<Integer, SalvageResult>>();
+        var results = new TreeMap<String, Map<Integer, SalvagePartitionResponse>>();
         var failures = new ArrayList<String>();
         for (var each : partitions) {
             try {
@@ -135,10 +136,11 @@ final class SalvageCommand extends ClientCommand {
 
     private static List<TopicPartition> leaderlessPartitions(WeirClient client) {
         var partitions = new ArrayList<TopicPartition>();
-        for (var listed : client.admin().listTopics(true)) {
-            for (var each : client.admin().describeTopic(listed.name()).partitions()) {
-                if (each.leader().isEmpty()) {
-                    partitions.add(new TopicPartition(listed.name(), each.partition()));
+        for (var listed : client.admin().listTopics(true).getTopicsList()) {
+            for (var each :
+                    client.admin().describeTopic(listed.getName()).getTopic().getPartitionsList()) {
+                if (!each.hasLeader()) {
+                    partitions.add(new TopicPartition(listed.getName(), each.getPartition()));
                 }
             }
         }
@@ -150,9 +152,9 @@ final class SalvageCommand extends ClientCommand {
             return PartitionArgumentResolver.partitions(client, name, partition);
         }
         var partitions = new ArrayList<TopicPartition>();
-        for (var each : client.admin().describeTopic(name).partitions()) {
-            var id = new TopicPartition(name, each.partition());
-            if (each.leader().isEmpty() || hasCorruptLeader(client, id)) {
+        for (var each : client.admin().describeTopic(name).getTopic().getPartitionsList()) {
+            var id = new TopicPartition(name, each.getPartition());
+            if (!each.hasLeader() || hasCorruptLeader(client, id)) {
                 partitions.add(id);
             }
         }
@@ -164,48 +166,47 @@ final class SalvageCommand extends ClientCommand {
                 .anyMatch(finding -> finding.getCode() == FindingCode.FINDING_CODE_RECORD_CORRUPT);
     }
 
-    private SalvageResult.Mode mode() {
+    private SalvageMode mode() {
         if (!execute) {
-            return SalvageResult.Mode.PREVIEW;
+            return SalvageMode.PREVIEW;
         }
-        return ignoreUnavailable
-                ? SalvageResult.Mode.EXECUTE_IGNORING_UNAVAILABLE
-                : SalvageResult.Mode.EXECUTE;
+        return ignoreUnavailable ? SalvageMode.EXECUTE_IGNORING_UNAVAILABLE : SalvageMode.EXECUTE;
     }
 
-    private void print(TopicPartition id, SalvageResult result) {
+    private void print(TopicPartition id, SalvagePartitionResponse result) {
         out().printf(
                         "%s-%d %s on node %d: the log starts at offset %d, and the next record gets"
                                 + " offset %d%n",
                         id.topic(),
                         id.partition(),
                         execute ? "was salvaged" : "can be salvaged",
-                        result.nodeId(),
-                        result.logStartOffset(),
-                        result.nextOffset());
-        for (var range : result.lost()) {
+                        result.getNodeId(),
+                        result.getLogStartOffset(),
+                        result.getNextOffset());
+        for (var range : result.getLostList()) {
             out().printf(
                             "  lost: offsets %d to %d (%d)%n",
-                            range.startOffset(),
-                            range.endOffset() - 1,
-                            range.endOffset() - range.startOffset());
+                            range.getStartOffset(),
+                            range.getEndOffset() - 1,
+                            range.getEndOffset() - range.getStartOffset());
         }
-        if (result.skippedOffsets() > 0) {
+        if (result.getSkippedOffsets() > 0) {
             out().printf(
                             "  skipped: %d offsets starting at %d, because lost records at the end"
                                     + " of the log may have used them%n",
-                            result.skippedOffsets(), result.nextOffset() - result.skippedOffsets());
-        } else if (result.lost().isEmpty()) {
+                            result.getSkippedOffsets(),
+                            result.getNextOffset() - result.getSkippedOffsets());
+        } else if (result.getLostList().isEmpty()) {
             out().println("  no record is lost");
         }
-        if (!result.unavailableNodes().isEmpty()) {
+        if (!result.getUnavailableNodesList().isEmpty()) {
             out().println(
                             "  not included: the unavailable replicas on nodes "
-                                    + result.unavailableNodes());
+                                    + result.getUnavailableNodesList());
         }
     }
 
-    private JsonBuilder json(String name, Map<Integer, SalvageResult> results) {
+    private JsonBuilder json(String name, Map<Integer, SalvagePartitionResponse> results) {
         var partitions = results.entrySet().stream().map(it -> json(it.getKey(), it.getValue()));
         return JsonBuilder.object()
                 .put("topic", name)
@@ -213,21 +214,21 @@ final class SalvageCommand extends ClientCommand {
                 .put("partitions", partitions.toList());
     }
 
-    private static JsonBuilder json(int number, SalvageResult result) {
+    private static JsonBuilder json(int number, SalvagePartitionResponse result) {
         var lost =
-                result.lost().stream()
+                result.getLostList().stream()
                         .map(
                                 range ->
                                         JsonBuilder.object()
-                                                .put("startOffset", range.startOffset())
-                                                .put("endOffset", range.endOffset()));
+                                                .put("startOffset", range.getStartOffset())
+                                                .put("endOffset", range.getEndOffset()));
         return JsonBuilder.object()
                 .put("partition", number)
-                .put("node", result.nodeId())
-                .put("logStartOffset", result.logStartOffset())
-                .put("nextOffset", result.nextOffset())
+                .put("node", result.getNodeId())
+                .put("logStartOffset", result.getLogStartOffset())
+                .put("nextOffset", result.getNextOffset())
                 .put("lost", lost.toList())
-                .put("skippedOffsets", result.skippedOffsets())
-                .put("unavailableNodes", result.unavailableNodes());
+                .put("skippedOffsets", result.getSkippedOffsets())
+                .put("unavailableNodes", result.getUnavailableNodesList());
     }
 }

@@ -3,13 +3,16 @@ package dev.weir.cli;
 
 import static dev.weir.cli.ReassignmentText.ids;
 
+import dev.weir.api.v1.AlterTopicResponse;
+import dev.weir.api.v1.PartitionDescription;
+import dev.weir.api.v1.ReplicaUsage;
+import dev.weir.api.v1.TopicDescription;
 import dev.weir.client.Admin;
-import dev.weir.client.AlteredTopic;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.NewTopic;
-import dev.weir.client.ReplicaUsage;
 import dev.weir.client.TopicChange;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.ConfigUnit;
@@ -107,12 +110,14 @@ final class TopicCommand extends Subcommand.Group {
                             configs,
                             assignment.parse());
             try {
-                print(this, client.admin().createTopic(newTopic, false), "created");
+                var created = client.admin().createTopic(newTopic, false);
+                print(this, created.getTopic(), created.getMetadataOffset(), "created");
             } catch (ClientException.Rejected e) {
-                if (!ifNotExists || !e.reason().equals("TOPIC_EXISTS")) {
+                if (!ifNotExists || !e.reason().equals(ErrorReasons.TOPIC_EXISTS)) {
                     throw e;
                 }
-                print(this, client.admin().describeTopic(topic), "already exists");
+                var existing = client.admin().describeTopic(topic);
+                print(this, existing.getTopic(), existing.getMetadataOffset(), "already exists");
             }
         }
     }
@@ -140,28 +145,29 @@ final class TopicCommand extends Subcommand.Group {
 
         @Override
         void run(WeirClient client) {
-            var description = client.admin().describeTopic(topic);
-            var usages = client.admin().describeReplicas(topic);
+            var response = client.admin().describeTopic(topic);
+            var description = response.getTopic();
+            var usages = client.admin().describeReplicas(topic).getReplicasList();
             if (isJsonOutput()) {
                 out().println(
-                                json(description)
+                                json(description, response.getMetadataOffset())
                                         .put(
                                                 "replicas",
                                                 usages.stream().map(Describe::usage).toList()));
                 return;
             }
-            print(this, description, "exists");
+            print(this, description, response.getMetadataOffset(), "exists");
             table(description, out());
             out().println("PARTITION  NODE           BYTES     BYTES/S  LAST WRITE");
             for (var usage : usages) {
                 out().printf(
                                 "%9d  %4d  %14d  %10d  %s%n",
-                                usage.partition(),
-                                usage.nodeId(),
-                                usage.sizeBytes(),
-                                usage.bytesPerSecond(),
-                                usage.lastWriteMs().isPresent()
-                                        ? Instant.ofEpochMilli(usage.lastWriteMs().getAsLong())
+                                usage.getPartition(),
+                                usage.getNodeId(),
+                                usage.getSizeBytes(),
+                                usage.getBytesPerSecond(),
+                                usage.hasLastWriteMs()
+                                        ? Instant.ofEpochMilli(usage.getLastWriteMs())
                                         : "-");
             }
             configs(description, out());
@@ -169,51 +175,54 @@ final class TopicCommand extends Subcommand.Group {
 
         private static JsonBuilder usage(ReplicaUsage usage) {
             return JsonBuilder.object()
-                    .put("partition", usage.partition())
-                    .put("node", usage.nodeId())
-                    .put("bytes", usage.sizeBytes())
-                    .put("bytesPerSecond", usage.bytesPerSecond())
-                    .put("lastWriteMs", orNull(usage.lastWriteMs()));
+                    .put("partition", usage.getPartition())
+                    .put("node", usage.getNodeId())
+                    .put("bytes", usage.getSizeBytes())
+                    .put("bytesPerSecond", usage.getBytesPerSecond())
+                    .put("lastWriteMs", usage.hasLastWriteMs() ? usage.getLastWriteMs() : null);
         }
 
         private static void table(TopicDescription topic, PrintWriter out) {
             out.println(
                     "PARTITION  LEADER  EPOCH  REPLICAS  ISR    ELR    LOG START  HIGH WATERMARK");
-            for (var partition : topic.partitions()) {
+            for (var partition : topic.getPartitionsList()) {
                 out.printf(
                         "%9d  %6s  %5d  %8s  %-5s  %-5s  %9s  %14s%n",
-                        partition.partition(),
-                        partition.leader().isPresent() ? partition.leader().getAsInt() : "none",
-                        partition.leaderEpoch(),
-                        ids(partition.replicas()),
-                        ids(partition.isr()),
-                        partition.elr().isEmpty() ? "-" : ids(partition.elr()),
-                        number(partition.logStartOffset()),
-                        number(partition.highWatermark()));
+                        partition.getPartition(),
+                        partition.hasLeader() ? partition.getLeader() : "none",
+                        partition.getLeaderEpoch(),
+                        ids(partition.getReplicasList()),
+                        ids(partition.getIsrList()),
+                        partition.getElrList().isEmpty() ? "-" : ids(partition.getElrList()),
+                        number(AdminResults.logStartOffset(partition)),
+                        number(AdminResults.highWatermark(partition)));
             }
-            for (var partition : topic.partitions()) {
-                if (partition.isReassigning()) {
+            for (var partition : topic.getPartitionsList()) {
+                if (AdminResults.isReassigning(partition)) {
                     out.printf(
                             "partition %d is being reassigned from %s to %s%n",
-                            partition.partition(),
-                            ids(partition.replicas().subList(0, partition.replicationFactor())),
-                            ids(partition.targetReplicas()));
+                            partition.getPartition(),
+                            ids(
+                                    partition
+                                            .getReplicasList()
+                                            .subList(0, AdminResults.replicationFactor(partition))),
+                            ids(partition.getTargetReplicasList()));
                 }
                 OfflinePartitionAdvice.of(partition).ifPresent(out::println);
             }
-            OfflinePartitionAdvice.ifRunning(topic.name(), topic.partitions())
+            OfflinePartitionAdvice.ifRunning(topic.getName(), topic.getPartitionsList())
                     .ifPresent(out::println);
         }
 
         private static void configs(TopicDescription topic, PrintWriter out) {
-            for (var config : topic.configs()) {
+            for (var config : topic.getConfigsList()) {
                 var effect =
-                        ConfigKeys.isIgnored(config.name()) ? ", stored but has no effect" : "";
+                        ConfigKeys.isIgnored(config.getName()) ? ", stored but has no effect" : "";
                 out.printf(
                         "%s=%s (%s%s)%n",
-                        config.name(),
-                        ConfigUnit.describe(config.name(), config.value()),
-                        config.source(),
+                        config.getName(),
+                        ConfigUnit.describe(config.getName(), config.getValue()),
+                        ConfigFormatter.source(config),
                         effect);
             }
         }
@@ -311,7 +320,7 @@ final class TopicCommand extends Subcommand.Group {
                             this,
                             confirmation,
                             mode -> client.admin().alterTopic(topic, change, mode),
-                            AlteredTopic::deletionPlan)
+                            AlterTopicResponse::getDeletionPlan)
                     .run()
                     .ifPresent(this::report);
         }
@@ -321,24 +330,25 @@ final class TopicCommand extends Subcommand.Group {
                     .run(
                             validateOnly ->
                                     admin.reassignments()
-                                            .changeReplicationFactor(topic, factor, validateOnly),
+                                            .changeReplicationFactor(topic, factor, validateOnly)
+                                            .getPlan(),
                             confirmation.isDryRun(),
                             ReassignmentRunner.Scope.ofTopic(topic),
                             "nothing to change: the partitions have %d replica(s), or are being reassigned to that many"
                                     .formatted(factor));
         }
 
-        private void report(AlteredTopic altered) {
-            altered.warnings().forEach(warning -> err().println("warning: " + warning));
+        private void report(AlterTopicResponse altered) {
+            altered.getWarningsList().forEach(warning -> err().println("warning: " + warning));
             if (isJsonOutput()) {
                 out().println(
-                                json(altered.topic())
+                                json(altered.getTopic(), altered.getMetadataOffset())
                                         .put(
                                                 "deletionPlan",
                                                 ConfigChangeConfirmer.json(
-                                                        altered.deletionPlan())));
+                                                        altered.getDeletionPlan())));
             } else {
-                print(this, altered.topic(), "altered");
+                print(this, altered.getTopic(), altered.getMetadataOffset(), "altered");
             }
         }
     }
@@ -382,7 +392,7 @@ final class TopicCommand extends Subcommand.Group {
                 client.admin().deleteTopic(topic);
                 return true;
             } catch (ClientException.Rejected e) {
-                if (ifExists && e.reason().equals("UNKNOWN_TOPIC_OR_PARTITION")) {
+                if (ifExists && e.reason().equals(ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION)) {
                     return false;
                 }
                 throw e;
@@ -398,45 +408,50 @@ final class TopicCommand extends Subcommand.Group {
         return number == null ? 0 : number;
     }
 
-    private static void print(ClientCommand command, TopicDescription topic, String verb) {
+    private static void print(
+            ClientCommand command, TopicDescription topic, long metadataOffset, String verb) {
         if (command.isJsonOutput()) {
-            command.out().println(json(topic));
+            command.out().println(json(topic, metadataOffset));
             return;
         }
         var replicas =
-                topic.partitions().isEmpty()
+                topic.getPartitionsList().isEmpty()
                         ? 0
-                        : topic.partitions().getFirst().replicationFactor();
+                        : AdminResults.replicationFactor(topic.getPartitions(0));
         command.out()
                 .printf(
                         "topic %s %s: id %s, %d partition(s), replication factor %d%n",
-                        topic.name(), verb, topic.id(), topic.partitions().size(), replicas);
+                        topic.getName(),
+                        verb,
+                        AdminResults.hex(topic.getId()),
+                        topic.getPartitionsCount(),
+                        replicas);
     }
 
-    private static JsonBuilder json(TopicDescription topic) {
+    private static JsonBuilder json(TopicDescription topic, long metadataOffset) {
         return JsonBuilder.object()
-                .put("topic", topic.name())
-                .put("topicId", topic.id())
-                .put("partitions", topic.partitions().stream().map(TopicCommand::json).toList())
-                .put("configs", ConfigFormatter.json(topic.configs()))
-                .put("metadataOffset", topic.metadataOffset());
-    }
-
-    private static JsonBuilder json(TopicDescription.Partition partition) {
-        return JsonBuilder.object()
-                .put("partition", partition.partition())
+                .put("topic", topic.getName())
+                .put("topicId", AdminResults.hex(topic.getId()))
                 .put(
-                        "leader",
-                        partition.leader().isPresent() ? partition.leader().getAsInt() : null)
-                .put("leaderEpoch", partition.leaderEpoch())
-                .put("replicas", partition.replicas())
-                .put("replicationFactor", partition.replicationFactor())
-                .put("targetReplicas", partition.targetReplicas())
-                .put("isr", partition.isr())
-                .put("elr", partition.elr())
-                .put("recovering", partition.recovering())
-                .put("highWatermark", orNull(partition.highWatermark()))
-                .put("logStartOffset", orNull(partition.logStartOffset()));
+                        "partitions",
+                        topic.getPartitionsList().stream().map(TopicCommand::json).toList())
+                .put("configs", ConfigFormatter.json(topic.getConfigsList()))
+                .put("metadataOffset", metadataOffset);
+    }
+
+    private static JsonBuilder json(PartitionDescription partition) {
+        return JsonBuilder.object()
+                .put("partition", partition.getPartition())
+                .put("leader", partition.hasLeader() ? partition.getLeader() : null)
+                .put("leaderEpoch", partition.getLeaderEpoch())
+                .put("replicas", partition.getReplicasList())
+                .put("replicationFactor", AdminResults.replicationFactor(partition))
+                .put("targetReplicas", partition.getTargetReplicasList())
+                .put("isr", partition.getIsrList())
+                .put("elr", partition.getElrList())
+                .put("recovering", partition.getRecoveringList())
+                .put("highWatermark", orNull(AdminResults.highWatermark(partition)))
+                .put("logStartOffset", orNull(AdminResults.logStartOffset(partition)));
     }
 
     private static @Nullable Long orNull(OptionalLong number) {

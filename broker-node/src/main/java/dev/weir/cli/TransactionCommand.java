@@ -105,7 +105,7 @@ final class TransactionCommand extends Subcommand.Group {
 
         @Override
         void run(WeirClient client) {
-            var transaction = client.admin().describeTransaction(id);
+            var transaction = client.admin().describeTransaction(id).getTransaction();
             var participants = transaction.getParticipantsList();
             if (isJsonOutput()) {
                 out().println(
@@ -167,15 +167,12 @@ final class TransactionCommand extends Subcommand.Group {
 
         @Override
         void run(WeirClient client) {
-            var aborted =
-                    client.admin()
-                            .abortTransaction(id)
-                            .orElseThrow(
-                                    () ->
-                                            new CommandFailedException(
-                                                    "transactional id "
-                                                            + TextEscaper.quote(id)
-                                                            + " has no open transaction"));
+            var response = client.admin().abortTransaction(id);
+            if (!response.hasProducer()) {
+                throw new CommandFailedException(
+                        "transactional id " + TextEscaper.quote(id) + " has no open transaction");
+            }
+            var aborted = response.getProducer();
             if (isJsonOutput()) {
                 out().println(
                                 JsonBuilder.object()

@@ -93,7 +93,7 @@ final class UpgradeCommand extends ClientCommand {
     }
 
     private static UpgradeStatus status(Admin admin) {
-        return UpgradeStatus.of(admin.describeCluster(true), admin.describeNodes());
+        return UpgradeStatus.of(admin.describeCluster(true), admin.describeNodes().getNodesList());
     }
 
     private void finalizeUpgrade(Admin admin) {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.BrokerDescription;
+import dev.weir.api.v1.DescribeClusterResponse;
 import dev.weir.api.v1.NodeDescription;
 import dev.weir.broker.BuildInfo;
-import dev.weir.client.ClusterDescription;
 import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.ArrayList;
@@ -71,15 +72,15 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
 
     /// Combines two descriptions of a cluster. A node that is in only one of them has just been
     /// added or removed, and is left out.
-    static UpgradeStatus of(ClusterDescription cluster, List<NodeDescription> described) {
+    static UpgradeStatus of(DescribeClusterResponse cluster, List<NodeDescription> described) {
         var nodes = new ArrayList<Node>();
-        for (var broker : cluster.brokers()) {
+        for (var broker : cluster.getBrokersList()) {
             described.stream()
-                    .filter(node -> node.getNodeId() == broker.nodeId())
+                    .filter(node -> node.getNodeId() == broker.getNodeId())
                     .forEach(node -> nodes.add(node(broker, node)));
         }
         return new UpgradeStatus(
-                cluster.featureLevel(),
+                cluster.getFeatureLevel(),
                 List.copyOf(nodes),
                 new Binary(
                         BuildInfo.version(),
@@ -87,17 +88,17 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
                         FeatureLevelSet.MAX_WEIR_VERSION_LEVEL));
     }
 
-    private static Node node(ClusterDescription.Broker broker, NodeDescription node) {
-        var info = broker.info();
+    private static Node node(BrokerDescription broker, NodeDescription node) {
+        var info = broker.getInfo();
         return new Node(
-                broker.nodeId(),
-                info.map(ClusterDescription.NodeInfo::version).orElse(""),
-                info.map(ClusterDescription.NodeInfo::commit).orElse(""),
-                broker.minFeatureLevel(),
-                broker.maxFeatureLevel(),
-                broker.isFenced()
+                broker.getNodeId(),
+                info.getVersion(),
+                info.getCommit(),
+                broker.getMinFeatureLevel(),
+                broker.getMaxFeatureLevel(),
+                broker.getFenced()
                         ? State.DOWN
-                        : info.isPresent() ? State.SERVING : State.UNRESPONSIVE,
+                        : broker.hasInfo() ? State.SERVING : State.UNRESPONSIVE,
                 node.getSafeToStop(),
                 node.getStopReason(),
                 node.hasStopRisk() ? Optional.of(node.getStopRisk()) : Optional.empty());

@@ -26,7 +26,7 @@ final class UsageCommand extends ClientCommand {
 
     @Override
     void run(WeirClient client) {
-        var nodes = client.admin().describeNodes();
+        var nodes = client.admin().describeNodes().getNodesList();
         if (isJsonOutput()) {
             var all = nodes.stream().map(UsageCommand::json).toList();
             out().println(JsonBuilder.object().put("nodes", all));

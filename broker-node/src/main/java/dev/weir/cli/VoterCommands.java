@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.VoterChange;
+import dev.weir.api.v1.VoterChangeStep;
 import dev.weir.client.Admin;
-import dev.weir.client.VoterChange;
 import dev.weir.client.WeirClient;
 
 import picocli.CommandLine.Command;
@@ -33,14 +34,14 @@ final class VoterCommands {
         @Override
         final void run(WeirClient client) {
             var plan = plan(client.admin());
-            plan.warnings().forEach(warning -> err().println("warning: " + warning));
+            plan.getWarningsList().forEach(warning -> err().println("warning: " + warning));
             err().flush();
-            var steps = new ArrayList<VoterChange.Step>();
+            var steps = new ArrayList<VoterChangeStep>();
             if (isDryRun) {
-                plan.steps().forEach(step -> report(steps, step, plan.steps().size()));
+                plan.getStepsList().forEach(step -> report(steps, step, plan.getStepsCount()));
             } else {
-                for (int remaining = plan.steps().size(); remaining > 0; ) {
-                    var pending = step(client.admin()).steps();
+                for (int remaining = plan.getStepsCount(); remaining > 0; ) {
+                    var pending = step(client.admin()).getStepsList();
                     if (!pending.isEmpty()) {
                         report(steps, pending.getFirst(), steps.size() + pending.size());
                     }
@@ -50,28 +51,28 @@ final class VoterCommands {
             printResult(plan, steps);
         }
 
-        private void report(List<VoterChange.Step> reported, VoterChange.Step step, int total) {
+        private void report(List<VoterChangeStep> reported, VoterChangeStep step, int total) {
             reported.add(step);
             if (!isJsonOutput()) {
                 out().printf(
                                 "step %d of %d: %s; voters %s%n",
-                                reported.size(), total, actions(step), ids(step.voters()));
+                                reported.size(), total, actions(step), ids(step.getVotersList()));
                 out().flush();
             }
         }
 
-        private String actions(VoterChange.Step step) {
+        private String actions(VoterChangeStep step) {
             var actions = new ArrayList<String>();
-            for (int nodeId : step.added()) {
+            for (int nodeId : step.getAddedList()) {
                 actions.add(
-                        step.removed().contains(nodeId)
+                        step.getRemovedList().contains(nodeId)
                                 ? (isDryRun ? "replace" : "replaced")
                                         + " the directory of node "
                                         + nodeId
                                 : (isDryRun ? "add" : "added") + " node " + nodeId);
             }
-            step.removed().stream()
-                    .filter(nodeId -> !step.added().contains(nodeId))
+            step.getRemovedList().stream()
+                    .filter(nodeId -> !step.getAddedList().contains(nodeId))
                     .forEach(
                             nodeId ->
                                     actions.add(
@@ -79,33 +80,35 @@ final class VoterCommands {
             return String.join(", ", actions);
         }
 
-        private void printResult(VoterChange plan, List<VoterChange.Step> steps) {
+        private void printResult(VoterChange plan, List<VoterChangeStep> steps) {
             var voters =
-                    plan.steps().isEmpty()
-                            ? plan.previousVoters()
-                            : plan.steps().getLast().voters();
+                    plan.getStepsList().isEmpty()
+                            ? plan.getPreviousVotersList()
+                            : plan.getStepsList().getLast().getVotersList();
             if (isJsonOutput()) {
                 out().println(
                                 JsonBuilder.object()
                                         .put("dryRun", isDryRun)
-                                        .put("previousVoters", plan.previousVoters())
+                                        .put("previousVoters", plan.getPreviousVotersList())
                                         .put("voters", voters)
                                         .put("steps", steps.stream().map(Change::json).toList())
-                                        .put("warnings", plan.warnings()));
-            } else if (plan.steps().isEmpty()) {
+                                        .put("warnings", plan.getWarningsList()));
+            } else if (plan.getStepsList().isEmpty()) {
                 out().printf("nothing to change: the voters are already %s%n", ids(voters));
             } else if (isDryRun) {
-                out().printf("dry run: the voters are still %s%n", ids(plan.previousVoters()));
+                out().printf(
+                                "dry run: the voters are still %s%n",
+                                ids(plan.getPreviousVotersList()));
             } else {
                 out().printf("the voters are now %s%n", ids(voters));
             }
         }
 
-        private static JsonBuilder json(VoterChange.Step step) {
+        private static JsonBuilder json(VoterChangeStep step) {
             return JsonBuilder.object()
-                    .put("voters", step.voters())
-                    .put("added", step.added())
-                    .put("removed", step.removed());
+                    .put("voters", step.getVotersList())
+                    .put("added", step.getAddedList())
+                    .put("removed", step.getRemovedList());
         }
 
         private static String ids(List<Integer> nodeIds) {
@@ -138,12 +141,12 @@ final class VoterCommands {
 
         @Override
         VoterChange plan(Admin admin) {
-            return admin.alterVoters(nodeIds, true);
+            return admin.alterVoters(nodeIds, true).getChange();
         }
 
         @Override
         VoterChange step(Admin admin) {
-            return admin.alterVotersByOneStep(nodeIds);
+            return admin.alterVotersByOneStep(nodeIds).getChange();
         }
     }
 
@@ -161,12 +164,12 @@ final class VoterCommands {
 
         @Override
         VoterChange plan(Admin admin) {
-            return admin.replaceVoter(nodeId, true);
+            return admin.replaceVoter(nodeId, true).getChange();
         }
 
         @Override
         VoterChange step(Admin admin) {
-            return admin.replaceVoter(nodeId, false);
+            return admin.replaceVoter(nodeId, false).getChange();
         }
     }
 }

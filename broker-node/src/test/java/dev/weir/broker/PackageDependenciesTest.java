@@ -73,7 +73,7 @@ class PackageDependenciesTest {
                     "catalog: admin coordinator error group limits metadata net security GRPC",
                     "gateway: coordinator error group limits metrics net routing security"
                             + " transaction",
-                    "resend: error fetch",
+                    "resend: error fetch GRPC",
                     "audit: admin coordinator error fetch limits metadata problem produce routing"
                             + " security",
                     "explain: admin coordinator error group metadata net routing security GRPC",

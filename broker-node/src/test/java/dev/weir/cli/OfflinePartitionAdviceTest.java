@@ -3,8 +3,7 @@ package dev.weir.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.client.PartitionDescriptions;
-import dev.weir.client.TopicDescription;
+import dev.weir.api.v1.PartitionDescription;
 
 import org.junit.jupiter.api.Test;
 
@@ -55,13 +54,21 @@ class OfflinePartitionAdviceTest {
                 .contains("already running", "weir explain partition t 5");
     }
 
-    private static TopicDescription.Partition offline(
+    private static PartitionDescription offline(
             List<Integer> isr, List<Integer> elr, List<Integer> recovering) {
         return partition(OptionalInt.empty(), isr, elr, recovering);
     }
 
-    private static TopicDescription.Partition partition(
+    private static PartitionDescription partition(
             OptionalInt leader, List<Integer> isr, List<Integer> elr, List<Integer> recovering) {
-        return PartitionDescriptions.of(5, leader, isr, elr, recovering);
+        var partition =
+                PartitionDescription.newBuilder()
+                        .setPartition(5)
+                        .addAllReplicas(List.of(1, 2, 3))
+                        .addAllIsr(isr)
+                        .addAllElr(elr)
+                        .addAllRecovering(recovering);
+        leader.ifPresent(partition::setLeader);
+        return partition.build();
     }
 }

@@ -2,33 +2,52 @@
 package dev.weir.client;
 
 import dev.weir.api.v1.AbortTransactionRequest;
+import dev.weir.api.v1.AbortTransactionResponse;
 import dev.weir.api.v1.AcknowledgeLossRequest;
 import dev.weir.api.v1.AcknowledgeLossResponse;
 import dev.weir.api.v1.AddVoterRequest;
+import dev.weir.api.v1.AddVoterResponse;
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import dev.weir.api.v1.AlterConfigsRequest;
 import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.api.v1.AlterTopicRequest;
+import dev.weir.api.v1.AlterTopicResponse;
 import dev.weir.api.v1.AlterVotersRequest;
+import dev.weir.api.v1.AlterVotersResponse;
 import dev.weir.api.v1.AuditServiceGrpc;
+import dev.weir.api.v1.BrokerDescription;
 import dev.weir.api.v1.ClusterStatusServiceGrpc;
 import dev.weir.api.v1.CommitOffsetsRequest;
+import dev.weir.api.v1.CommitOffsetsResponse;
 import dev.weir.api.v1.CreateTopicRequest;
+import dev.weir.api.v1.CreateTopicResponse;
 import dev.weir.api.v1.DeleteGroupRequest;
+import dev.weir.api.v1.DeleteGroupResponse;
 import dev.weir.api.v1.DeleteRecordsRequest;
+import dev.weir.api.v1.DeleteRecordsResponse;
 import dev.weir.api.v1.DeleteTopicRequest;
+import dev.weir.api.v1.DeleteTopicResponse;
 import dev.weir.api.v1.DescribeClusterRequest;
 import dev.weir.api.v1.DescribeClusterResponse;
 import dev.weir.api.v1.DescribeConfigsRequest;
+import dev.weir.api.v1.DescribeConfigsResponse;
 import dev.weir.api.v1.DescribeGroupRequest;
+import dev.weir.api.v1.DescribeGroupResponse;
 import dev.weir.api.v1.DescribeNodesRequest;
+import dev.weir.api.v1.DescribeNodesResponse;
 import dev.weir.api.v1.DescribeQuorumRequest;
+import dev.weir.api.v1.DescribeQuorumResponse;
 import dev.weir.api.v1.DescribeReplicasRequest;
+import dev.weir.api.v1.DescribeReplicasResponse;
 import dev.weir.api.v1.DescribeTopicRequest;
+import dev.weir.api.v1.DescribeTopicResponse;
 import dev.weir.api.v1.DescribeTransactionRequest;
+import dev.weir.api.v1.DescribeTransactionResponse;
 import dev.weir.api.v1.DiscardQuarantineRequest;
+import dev.weir.api.v1.DiscardQuarantineResponse;
 import dev.weir.api.v1.ElectLeadersRequest;
+import dev.weir.api.v1.ElectLeadersResponse;
 import dev.weir.api.v1.ElectionType;
 import dev.weir.api.v1.ExplainClusterRequest;
 import dev.weir.api.v1.ExplainClusterResponse;
@@ -41,43 +60,48 @@ import dev.weir.api.v1.ExplainRecordResponse;
 import dev.weir.api.v1.ExplainServiceGrpc;
 import dev.weir.api.v1.ExplainServiceGrpc.ExplainServiceBlockingStub;
 import dev.weir.api.v1.FetchOffsetsRequest;
-import dev.weir.api.v1.FetchedOffset;
+import dev.weir.api.v1.FetchOffsetsResponse;
 import dev.weir.api.v1.FinalizeUpgradeRequest;
+import dev.weir.api.v1.FinalizeUpgradeResponse;
 import dev.weir.api.v1.GetMetadataRequest;
 import dev.weir.api.v1.GetMetadataResponse;
 import dev.weir.api.v1.GetServerInfoRequest;
+import dev.weir.api.v1.GetServerInfoResponse;
 import dev.weir.api.v1.GroupOffset;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.GroupServiceGrpc.GroupServiceBlockingStub;
-import dev.weir.api.v1.HistoryEntry;
 import dev.weir.api.v1.ListAuditEventsRequest;
 import dev.weir.api.v1.ListAuditEventsResponse;
 import dev.weir.api.v1.ListChangesRequest;
+import dev.weir.api.v1.ListChangesResponse;
 import dev.weir.api.v1.ListConnectionsRequest;
 import dev.weir.api.v1.ListConnectionsResponse;
 import dev.weir.api.v1.ListGroupsRequest;
+import dev.weir.api.v1.ListGroupsResponse;
 import dev.weir.api.v1.ListLossesRequest;
 import dev.weir.api.v1.ListLossesResponse;
 import dev.weir.api.v1.ListQuarantineRequest;
 import dev.weir.api.v1.ListQuarantineResponse;
 import dev.weir.api.v1.ListTopicsRequest;
+import dev.weir.api.v1.ListTopicsResponse;
 import dev.weir.api.v1.ListTransactionsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.MetadataServiceGrpc.MetadataServiceBlockingStub;
-import dev.weir.api.v1.NodeDescription;
 import dev.weir.api.v1.PartitionRef;
-import dev.weir.api.v1.ProducerIdentity;
 import dev.weir.api.v1.ReadQuarantineRequest;
 import dev.weir.api.v1.ReadQuarantineResponse;
 import dev.weir.api.v1.RecordsToDelete;
 import dev.weir.api.v1.RemoveBrokerRequest;
+import dev.weir.api.v1.RemoveBrokerResponse;
 import dev.weir.api.v1.RemoveVoterRequest;
+import dev.weir.api.v1.RemoveVoterResponse;
 import dev.weir.api.v1.ReplaceVoterRequest;
+import dev.weir.api.v1.ReplaceVoterResponse;
 import dev.weir.api.v1.ReplicaList;
 import dev.weir.api.v1.SalvagePartitionRequest;
+import dev.weir.api.v1.SalvagePartitionResponse;
 import dev.weir.api.v1.TransactionDescription;
 import dev.weir.api.v1.TransactionServiceGrpc;
-import dev.weir.api.v1.UncleanElectionPreview;
 
 import io.grpc.Status;
 
@@ -99,12 +123,16 @@ import java.util.stream.Collectors;
 /// ```java
 /// var admin = client.admin();
 /// admin.createTopic(NewTopic.of("orders", 6));
-/// admin.listTopics().forEach(topic -> System.out.println(topic.name()));
+/// admin.listTopics().getTopicsList().forEach(topic -> System.out.println(topic.getName()));
 /// ```
+///
+/// A method that makes one call returns the call's protobuf response, whose fields the `.proto`
+/// files document. An `optional` field reads as 0 if it is absent, so check its `has` method or use
+/// [AdminResults].
 ///
 /// Thread-safe. Methods block until the cluster responds, and each request that they send is
 /// limited by [ConnectionConfig#requestTimeout]. A change is committed when its method returns.
-/// Several methods return a *metadata offset*, the position of the change in the cluster's metadata
+/// Many responses contain a *metadata offset*, the position of the change in the cluster's metadata
 /// log.
 ///
 /// Read-only requests are retried while the cluster is unreachable or not ready. A change is
@@ -131,7 +159,7 @@ public final class Admin {
     /// Creates a topic and returns its description.
     ///
     /// @throws ClientException.Rejected with `TOPIC_EXISTS` if the name is in use
-    public TopicDescription createTopic(NewTopic topic) {
+    public CreateTopicResponse createTopic(NewTopic topic) {
         return createTopic(topic, false);
     }
 
@@ -139,7 +167,7 @@ public final class Admin {
     ///
     /// @param validateOnly whether to validate the request without creating the topic
     /// @return the new topic, or the topic that would be created
-    public TopicDescription createTopic(NewTopic topic, boolean validateOnly) {
+    public CreateTopicResponse createTopic(NewTopic topic, boolean validateOnly) {
         var request =
                 CreateTopicRequest.newBuilder()
                         .setName(topic.name())
@@ -149,18 +177,16 @@ public final class Admin {
                         .addAllReplicaAssignment(replicaLists(topic.replicaAssignment()))
                         .setValidateOnly(validateOnly)
                         .build();
-        var response =
-                mutate(stub -> supporting(topic.replicaAssignment(), stub).createTopic(request));
-        return ProtoConverter.topic(response.getTopic(), response.getMetadataOffset());
+        return mutate(stub -> supporting(topic.replicaAssignment(), stub).createTopic(request));
     }
 
     /// Deletes a topic and all of its records. This cannot be undone.
     ///
     /// @return the metadata offset of the deletion
-    public long deleteTopic(String name) {
+    public DeleteTopicResponse deleteTopic(String name) {
         var request =
                 DeleteTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(name)).build();
-        return mutate(stub -> stub.deleteTopic(request)).getMetadataOffset();
+        return mutate(stub -> stub.deleteTopic(request));
     }
 
     /// Adds partitions to a topic and changes its configuration, with [AlterMode#KEEP_RECORDS]. A
@@ -168,7 +194,7 @@ public final class Admin {
     ///
     /// @param validateOnly whether to validate the change without applying it
     /// @return the topic after the change, with any warnings
-    public AlteredTopic alterTopic(String name, TopicChange change, boolean validateOnly) {
+    public AlterTopicResponse alterTopic(String name, TopicChange change, boolean validateOnly) {
         return alterTopic(
                 name, change, validateOnly ? AlterMode.VALIDATE_ONLY : AlterMode.KEEP_RECORDS);
     }
@@ -179,7 +205,7 @@ public final class Admin {
     /// @param mode whether to apply the change, and whether it may delete stored records
     /// @return the topic after the change, with any warnings and the records that the change
     ///   deletes
-    public AlteredTopic alterTopic(String name, TopicChange change, AlterMode mode) {
+    public AlterTopicResponse alterTopic(String name, TopicChange change, AlterMode mode) {
         var request =
                 AlterTopicRequest.newBuilder()
                         .setTopic(ProtoConverter.topicRef(name))
@@ -190,12 +216,7 @@ public final class Admin {
                         .setValidateOnly(mode == AlterMode.VALIDATE_ONLY)
                         .setAllowDeletion(mode == AlterMode.ALLOW_DELETION)
                         .build();
-        var response =
-                mutate(stub -> supporting(change.replicaAssignment(), stub).alterTopic(request));
-        return new Results.AlteredTopicImpl(
-                ProtoConverter.topic(response.getTopic(), response.getMetadataOffset()),
-                List.copyOf(response.getWarningsList()),
-                response.getDeletionPlan());
+        return mutate(stub -> supporting(change.replicaAssignment(), stub).alterTopic(request));
     }
 
     /// Deletes the records before a position in each partition (KIP-107). The deletion is
@@ -205,8 +226,8 @@ public final class Admin {
     /// @param before the first record to keep in each partition; [StartPosition#LATEST] deletes all
     ///   committed records
     /// @return one result per partition, in the map's iteration order. Check
-    ///   [DeletedRecords#failure], because partitions can fail individually.
-    public List<DeletedRecords> deleteRecords(Map<TopicPartition, StartPosition> before) {
+    ///   [AdminResults#failure], because partitions can fail individually.
+    public DeleteRecordsResponse deleteRecords(Map<TopicPartition, StartPosition> before) {
         var request = DeleteRecordsRequest.newBuilder();
         before.forEach(
                 (partition, position) ->
@@ -215,47 +236,40 @@ public final class Admin {
                                         .setTopic(ProtoConverter.topicRef(partition.topic()))
                                         .setPartition(partition.partition())
                                         .setBefore(ProtoConverter.startPosition(position))));
-        return mutate(stub -> stub.deleteRecords(request.build())).getPartitionsList().stream()
-                .map(ProtoConverter::deletedRecords)
-                .toList();
+        return mutate(stub -> stub.deleteRecords(request.build()));
     }
 
     /// Returns all topics except Weir's internal ones, sorted by name.
-    public List<TopicListing> listTopics() {
+    public ListTopicsResponse listTopics() {
         return listTopics(false);
     }
 
     /// Returns all topics, sorted by name.
     ///
     /// @param includeInternal whether to include Weir's internal topics
-    public List<TopicListing> listTopics(boolean includeInternal) {
+    public ListTopicsResponse listTopics(boolean includeInternal) {
         var request = ListTopicsRequest.newBuilder().setIncludeInternal(includeInternal).build();
-        return query(stub -> stub.listTopics(request)).getTopicsList().stream()
-                .map(ProtoConverter::listing)
-                .toList();
+        return query(stub -> stub.listTopics(request));
     }
 
     /// Returns the description of a topic, including the replicas, leader and offsets of each
     /// partition.
-    public TopicDescription describeTopic(String name) {
+    public DescribeTopicResponse describeTopic(String name) {
         var request =
                 DescribeTopicRequest.newBuilder().setTopic(ProtoConverter.topicRef(name)).build();
         var response = query(stub -> stub.describeTopic(request));
         nodes.onBrokersDiscovered(response.getBrokerAddressesList());
-        return ProtoConverter.topic(
-                offsets.withOffsets(response.getTopic()), response.getMetadataOffset());
+        return response.toBuilder().setTopic(offsets.withOffsets(response.getTopic())).build();
     }
 
     /// Returns the disk usage of a topic's replicas, sorted by partition and then by node. Replicas
     /// on nodes that do not respond are omitted.
-    public List<ReplicaUsage> describeReplicas(String topic) {
+    public DescribeReplicasResponse describeReplicas(String topic) {
         var request =
                 DescribeReplicasRequest.newBuilder()
                         .setTopic(ProtoConverter.topicRef(topic))
                         .build();
-        return query(stub -> stub.describeReplicas(request)).getReplicasList().stream()
-                .map(ProtoConverter::replicaUsage)
-                .toList();
+        return query(stub -> stub.describeReplicas(request));
     }
 
     /// Recovers a partition that is offline because its replicas have lost files. The salvage keeps
@@ -265,17 +279,15 @@ public final class Admin {
     /// @param mode whether to preview or execute the salvage
     /// @param timeout used instead of the request timeout, because each replica reads its whole log
     /// @return the offsets of the rebuilt log and the ranges that are lost
-    public SalvageResult salvagePartition(
-            TopicPartition partition, SalvageResult.Mode mode, Duration timeout) {
+    public SalvagePartitionResponse salvagePartition(
+            TopicPartition partition, SalvageMode mode, Duration timeout) {
         var request =
                 SalvagePartitionRequest.newBuilder()
                         .setPartition(partitionRef(partition))
-                        .setExecute(mode != SalvageResult.Mode.PREVIEW)
-                        .setIgnoreUnavailable(
-                                mode == SalvageResult.Mode.EXECUTE_IGNORING_UNAVAILABLE)
+                        .setExecute(mode != SalvageMode.PREVIEW)
+                        .setIgnoreUnavailable(mode == SalvageMode.EXECUTE_IGNORING_UNAVAILABLE)
                         .build();
-        return ProtoConverter.salvageResult(
-                mutate(stub -> stub.withDeadlineAfter(timeout).salvagePartition(request)));
+        return mutate(stub -> stub.withDeadlineAfter(timeout).salvagePartition(request));
     }
 
     /// Returns the operations that move replicas between nodes: reassigning partitions, changing
@@ -290,12 +302,10 @@ public final class Admin {
     }
 
     /// Returns the effective configuration of a resource, with the source of each value.
-    public List<ConfigValue> describeConfigs(ConfigResource scope) {
+    public DescribeConfigsResponse describeConfigs(ConfigResource scope) {
         var request =
                 DescribeConfigsRequest.newBuilder().setScope(ProtoConverter.scope(scope)).build();
-        var response =
-                rpc.query(AdminServiceGrpc::newBlockingStub, stub -> stub.describeConfigs(request));
-        return response.getConfigsList().stream().map(ProtoConverter::config).toList();
+        return rpc.query(AdminServiceGrpc::newBlockingStub, stub -> stub.describeConfigs(request));
     }
 
     /// Atomically sets and removes configuration values of a resource, with
@@ -304,8 +314,9 @@ public final class Admin {
     /// @param set the values to set, by key
     /// @param remove the keys whose value at this resource is removed
     /// @return the metadata offset of the change
-    public long alterConfigs(ConfigResource scope, Map<String, String> set, List<String> remove) {
-        return alterConfigs(scope, set, remove, AlterMode.KEEP_RECORDS).getMetadataOffset();
+    public AlterConfigsResponse alterConfigs(
+            ConfigResource scope, Map<String, String> set, List<String> remove) {
+        return alterConfigs(scope, set, remove, AlterMode.KEEP_RECORDS);
     }
 
     /// Atomically sets and removes configuration values of a resource.
@@ -346,14 +357,14 @@ public final class Admin {
     }
 
     /// Deletes a quarantine entry, which cannot be undone.
-    public void discardQuarantine(String id) {
+    public DiscardQuarantineResponse discardQuarantine(String id) {
         var request = DiscardQuarantineRequest.newBuilder().setId(id).build();
-        mutate(stub -> stub.discardQuarantine(request));
+        return mutate(stub -> stub.discardQuarantine(request));
     }
 
     /// Returns the cluster id, the active controller and the registered brokers, from the metadata
     /// alone.
-    public ClusterDescription describeCluster() {
+    public DescribeClusterResponse describeCluster() {
         return describeCluster(false);
     }
 
@@ -361,27 +372,27 @@ public final class Admin {
     ///
     /// @param queryNodes whether to also ask each broker for its version and clock status. An
     ///   unresponsive broker delays the call by 2 seconds.
-    public ClusterDescription describeCluster(boolean queryNodes) {
+    public DescribeClusterResponse describeCluster(boolean queryNodes) {
         var request = DescribeClusterRequest.newBuilder().setIncludeNodeInfo(queryNodes).build();
-        return ProtoConverter.cluster(query(stub -> stub.describeCluster(request)));
+        return query(stub -> stub.describeCluster(request));
     }
 
     /// Like [#describeCluster()], but also adds the live brokers to the addresses that later
     /// requests fall back to. Call it before a long operation that must outlast the bootstrap node.
     /// With [LeaderRouting#VIA_BOOTSTRAP], no addresses are added.
-    public ClusterDescription discoverCluster() {
+    public DescribeClusterResponse discoverCluster() {
         var cluster = describeCluster();
         nodes.onBrokersDiscovered(
-                cluster.brokers().stream()
-                        .filter(broker -> !broker.isFenced())
-                        .map(ClusterDescription.Broker::address)
+                cluster.getBrokersList().stream()
+                        .filter(broker -> !broker.getFenced())
+                        .map(BrokerDescription::getAddress)
                         .toList());
         return cluster;
     }
 
-    /// Returns a protocol message with the timeline position of the cluster's metadata, and its
-    /// relation to an earlier position. This shows whether the cluster has since been formed again
-    /// or rolled back, which its id does not.
+    /// Returns the timeline position of the cluster's metadata, and its relation to an earlier
+    /// position. This shows whether the cluster has since been formed again or rolled back, which
+    /// its id does not.
     ///
     /// @param earlierPosition the position from an earlier call, or an empty string
     public DescribeClusterResponse describeTimeline(String earlierPosition) {
@@ -391,9 +402,8 @@ public final class Admin {
     }
 
     /// Returns the state of the metadata quorum, including its leader and voters.
-    public QuorumDescription describeQuorum() {
-        return ProtoConverter.quorum(
-                query(stub -> stub.describeQuorum(DescribeQuorumRequest.getDefaultInstance())));
+    public DescribeQuorumResponse describeQuorum() {
+        return query(stub -> stub.describeQuorum(DescribeQuorumRequest.getDefaultInstance()));
     }
 
     /// Makes exactly the given nodes the voters of the metadata quorum, in one or more safe steps.
@@ -401,7 +411,7 @@ public final class Admin {
     ///
     /// @param nodeIds 1 to 9 distinct ids of running brokers
     /// @param validateOnly whether to check and plan the change without making it
-    public VoterChange alterVoters(List<Integer> nodeIds, boolean validateOnly) {
+    public AlterVotersResponse alterVoters(List<Integer> nodeIds, boolean validateOnly) {
         return alterVoters(
                 AlterVotersRequest.newBuilder()
                         .addAllNodeIds(nodeIds)
@@ -411,32 +421,30 @@ public final class Admin {
 
     /// Like [#alterVoters(List, boolean)], but commits only the next step, so that the caller can
     /// report progress. The change is complete when the result has at most one step.
-    public VoterChange alterVotersByOneStep(List<Integer> nodeIds) {
+    public AlterVotersResponse alterVotersByOneStep(List<Integer> nodeIds) {
         return alterVoters(
                 AlterVotersRequest.newBuilder().addAllNodeIds(nodeIds).setMaxSteps(1).build());
     }
 
-    private VoterChange alterVoters(AlterVotersRequest request) {
-        return changeVoters(stub -> stub.alterVoters(request).getChange());
+    private AlterVotersResponse alterVoters(AlterVotersRequest request) {
+        return changeVoters(stub -> stub.alterVoters(request));
     }
 
     /// Makes a voter's newly formatted metadata directory a voter in place of its previous one. The
     /// node must be running as a broker. Does nothing if its directory is already a voter.
     ///
     /// @param validateOnly whether to check the change without making it
-    public VoterChange replaceVoter(int nodeId, boolean validateOnly) {
+    public ReplaceVoterResponse replaceVoter(int nodeId, boolean validateOnly) {
         var request =
                 ReplaceVoterRequest.newBuilder()
                         .setNodeId(nodeId)
                         .setValidateOnly(validateOnly)
                         .build();
-        return changeVoters(stub -> stub.replaceVoter(request).getChange());
+        return changeVoters(stub -> stub.replaceVoter(request));
     }
 
-    private VoterChange changeVoters(
-            Function<AdminServiceBlockingStub, dev.weir.api.v1.VoterChange> change) {
-        return ProtoConverter.voterChange(
-                rpc.mutateIdempotently(AdminServiceGrpc::newBlockingStub, change));
+    private <T> T changeVoters(Function<AdminServiceBlockingStub, T> change) {
+        return rpc.mutateIdempotently(AdminServiceGrpc::newBlockingStub, change);
     }
 
     /// Adds a voter to the metadata quorum. The node must already be running, and catches up before
@@ -446,8 +454,7 @@ public final class Admin {
     /// @param host the host at which the other voters reach it
     /// @param port its quorum port
     /// @return the voters after the change
-    public List<QuorumDescription.Voter> addVoter(
-            int nodeId, String directoryId, String host, int port) {
+    public AddVoterResponse addVoter(int nodeId, String directoryId, String host, int port) {
         var request =
                 AddVoterRequest.newBuilder()
                         .setNodeId(nodeId)
@@ -455,7 +462,7 @@ public final class Admin {
                         .setHost(host)
                         .setPort(port)
                         .build();
-        return ProtoConverter.voters(mutate(stub -> stub.addVoter(request)).getVotersList());
+        return mutate(stub -> stub.addVoter(request));
     }
 
     /// Removes a voter from the metadata quorum, whether or not it is running. Rejected if the
@@ -463,13 +470,13 @@ public final class Admin {
     ///
     /// @param directoryId the id of the voter's metadata directory, as shown by [#describeQuorum]
     /// @return the voters after the change
-    public List<QuorumDescription.Voter> removeVoter(int nodeId, String directoryId) {
+    public RemoveVoterResponse removeVoter(int nodeId, String directoryId) {
         var request =
                 RemoveVoterRequest.newBuilder()
                         .setNodeId(nodeId)
                         .setDirectoryId(directoryId)
                         .build();
-        return ProtoConverter.voters(mutate(stub -> stub.removeVoter(request)).getVotersList());
+        return mutate(stub -> stub.removeVoter(request));
     }
 
     /// Runs a preferred or an unclean leader election.
@@ -481,7 +488,7 @@ public final class Admin {
     ///   `true` elects the live replica with the longest log for partitions without a leader, **and
     ///   confirms that acknowledged records may be lost**; see [#previewUncleanElection].
     /// @return the partitions that the election changed
-    public List<TopicPartition> electLeaders(
+    public ElectLeadersResponse electLeaders(
             @Nullable String topic, List<Integer> partitions, boolean unclean) {
         var request =
                 ElectLeadersRequest.newBuilder()
@@ -493,25 +500,21 @@ public final class Admin {
         if (topic != null) {
             request.addAllPartitions(partitionRefs(topic, partitions));
         }
-        return mutate(stub -> stub.electLeaders(request.build())).getElectedList().stream()
-                .map(elected -> new TopicPartition(elected.getTopic(), elected.getPartition()))
-                .toList();
+        return mutate(stub -> stub.electLeaders(request.build()));
     }
 
     /// Returns what an unclean election would do: the end of each replica's log, the replica that
     /// would lead, and the loss that is known. Changes nothing.
     ///
     /// @param partitions the partition numbers, or empty for all partitions of the topic
-    /// @return omits the partitions that need no election
-    public List<UncleanElectionPreview> previewUncleanElection(
-            String topic, List<Integer> partitions) {
+    /// @return the `previews`, which omit the partitions that need no election
+    public ElectLeadersResponse previewUncleanElection(String topic, List<Integer> partitions) {
         var request =
                 ElectLeadersRequest.newBuilder()
                         .setType(ElectionType.ELECTION_TYPE_UNCLEAN_PREVIEW)
                         .addAllPartitions(partitionRefs(topic, partitions))
                         .build();
-        return rpc.query(AdminServiceGrpc::newBlockingStub, stub -> stub.electLeaders(request))
-                .getPreviewsList();
+        return rpc.query(AdminServiceGrpc::newBlockingStub, stub -> stub.electLeaders(request));
     }
 
     private List<PartitionRef> partitionRefs(String topic, List<Integer> numbers) {
@@ -540,18 +543,17 @@ public final class Admin {
     /// live or still has replicas.
     ///
     /// @return the metadata offset of the change
-    public long removeBroker(int nodeId) {
+    public RemoveBrokerResponse removeBroker(int nodeId) {
         var request = RemoveBrokerRequest.newBuilder().setNodeId(nodeId).build();
-        return mutate(stub -> stub.removeBroker(request)).getMetadataOffset();
+        return mutate(stub -> stub.removeBroker(request));
     }
 
     /// Returns every registered node with its roles and disk space, and whether it can be stopped
     /// now.
-    public List<NodeDescription> describeNodes() {
+    public DescribeNodesResponse describeNodes() {
         return rpc.query(
-                        ClusterStatusServiceGrpc::newBlockingStub,
-                        stub -> stub.describeNodes(DescribeNodesRequest.getDefaultInstance()))
-                .getNodesList();
+                ClusterStatusServiceGrpc::newBlockingStub,
+                stub -> stub.describeNodes(DescribeNodesRequest.getDefaultInstance()));
     }
 
     /// Returns the open client connections of all nodes that match the request, oldest first. The
@@ -569,18 +571,17 @@ public final class Admin {
     /// @return the metadata offset of the change
     /// @throws ClientException.Rejected with `UPGRADE_INCOMPLETE` if a registered node, running or
     ///   down, does not support the level
-    public long finalizeUpgrade(int featureLevel, boolean validateOnly) {
+    public FinalizeUpgradeResponse finalizeUpgrade(int featureLevel, boolean validateOnly) {
         var request =
                 FinalizeUpgradeRequest.newBuilder()
                         .setFeatureLevel(featureLevel)
                         .setValidateOnly(validateOnly)
                         .build();
         return rpc.mutateIdempotently(
-                        AdminServiceGrpc::newBlockingStub, stub -> stub.finalizeUpgrade(request))
-                .getMetadataOffset();
+                AdminServiceGrpc::newBlockingStub, stub -> stub.finalizeUpgrade(request));
     }
 
-    /// Returns the complete cluster metadata as a protocol message.
+    /// Returns the complete cluster metadata.
     ///
     /// @param atOffset the metadata offset at which to read past metadata, or empty for the current
     ///   metadata
@@ -640,12 +641,10 @@ public final class Admin {
     ///
     /// @param text a substring that a change's description must contain; empty matches all
     /// @param maxResults the maximum number of changes, from 1 to 1000
-    public List<HistoryEntry> listChanges(String text, int maxResults) {
+    public ListChangesResponse listChanges(String text, int maxResults) {
         var request = ListChangesRequest.newBuilder().setText(text).setMax(maxResults).build();
         return rpc.query(
-                        ClusterStatusServiceGrpc::newBlockingStub,
-                        stub -> stub.listChanges(request))
-                .getChangesList();
+                ClusterStatusServiceGrpc::newBlockingStub, stub -> stub.listChanges(request));
     }
 
     /// Returns one page of the logins and denied requests of all nodes, newest first.
@@ -657,27 +656,22 @@ public final class Admin {
     }
 
     /// Returns the identity and limits of the node that serves the request.
-    public ServerInfo serverInfo() {
-        return ProtoConverter.serverInfo(
-                query(stub -> stub.getServerInfo(GetServerInfoRequest.getDefaultInstance())));
+    public GetServerInfoResponse serverInfo() {
+        return query(stub -> stub.getServerInfo(GetServerInfoRequest.getDefaultInstance()));
     }
 
     /// Returns all consumer groups, sorted by name.
-    public List<GroupListing> listGroups() {
-        return queryGroups(stub -> stub.listGroups(ListGroupsRequest.getDefaultInstance()))
-                .getGroupsList()
-                .stream()
-                .map(GroupProtoConverter::listing)
-                .toList();
+    public ListGroupsResponse listGroups() {
+        return queryGroups(stub -> stub.listGroups(ListGroupsRequest.getDefaultInstance()));
     }
 
     /// Returns a consumer group's members, committed offsets and lag.
     ///
     /// @throws ClientException.Rejected with `UNKNOWN_GROUP` if the group has neither members nor
     ///   offsets
-    public GroupDescription describeGroup(String group) {
+    public DescribeGroupResponse describeGroup(String group) {
         var request = DescribeGroupRequest.newBuilder().setGroup(group).build();
-        return GroupProtoConverter.group(queryGroups(stub -> stub.describeGroup(request)));
+        return queryGroups(stub -> stub.describeGroup(request));
     }
 
     /// Returns a consumer group's committed offsets, including those of confirmed transactions.
@@ -687,23 +681,19 @@ public final class Admin {
     /// @return the offset of the next record to read, for each partition that has one
     /// @throws ClientException.Rejected with `UNSTABLE_OFFSET_COMMIT` if a transaction with an
     ///   offset for one of the partitions stays open
-    public Map<TopicPartition, Long> listGroupOffsets(
+    public FetchOffsetsResponse listGroupOffsets(
             String group, Collection<TopicPartition> partitions) {
         var request = FetchOffsetsRequest.newBuilder().setGroup(group);
         partitions.stream().distinct().map(Admin::partitionRef).forEach(request::addPartitions);
-        return queryGroups(stub -> stub.fetchOffsets(request.build())).getOffsetsList().stream()
-                .collect(
-                        Collectors.toUnmodifiableMap(
-                                each -> new TopicPartition(each.getTopic(), each.getPartition()),
-                                FetchedOffset::getOffset));
+        return queryGroups(stub -> stub.fetchOffsets(request.build()));
     }
 
     /// Deletes a consumer group and its committed offsets.
     ///
     /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if the group has members
-    public void deleteGroup(String group) {
+    public DeleteGroupResponse deleteGroup(String group) {
         var request = DeleteGroupRequest.newBuilder().setGroup(group).build();
-        mutateGroups(stub -> stub.deleteGroup(request));
+        return mutateGroups(stub -> stub.deleteGroup(request));
     }
 
     /// Atomically sets a consumer group's committed offsets. Creates the group if it does not
@@ -712,8 +702,9 @@ public final class Admin {
     /// @param offsets the offset of the next record to read in each partition
     /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
     ///   partitions
-    public void alterGroupOffsets(String group, Map<TopicPartition, Long> offsets) {
-        alterGroupOffsets(group, offsets, Map.of());
+    public CommitOffsetsResponse alterGroupOffsets(
+            String group, Map<TopicPartition, Long> offsets) {
+        return alterGroupOffsets(group, offsets, Map.of());
     }
 
     /// Atomically sets a consumer group's committed offsets, with application-defined metadata.
@@ -724,7 +715,7 @@ public final class Admin {
     ///   empty string
     /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
     ///   partitions
-    public void alterGroupOffsets(
+    public CommitOffsetsResponse alterGroupOffsets(
             String group, Map<TopicPartition, Long> offsets, Map<TopicPartition, String> metadata) {
         var request = CommitOffsetsRequest.newBuilder().setGroup(group);
         offsets.forEach(
@@ -735,7 +726,7 @@ public final class Admin {
                                         .setPartition(partition.partition())
                                         .setOffset(offset)
                                         .setMetadata(metadata.getOrDefault(partition, ""))));
-        mutateGroups(stub -> stub.commitOffsets(request.build()));
+        return mutateGroups(stub -> stub.commitOffsets(request.build()));
     }
 
     /// Deletes a consumer group's committed offsets for these partitions. Its consumers then start
@@ -743,10 +734,11 @@ public final class Admin {
     ///
     /// @throws ClientException.Rejected with `GROUP_NOT_EMPTY` if a member owns one of the
     ///   partitions
-    public void deleteGroupOffsets(String group, Collection<TopicPartition> partitions) {
+    public CommitOffsetsResponse deleteGroupOffsets(
+            String group, Collection<TopicPartition> partitions) {
         var request = CommitOffsetsRequest.newBuilder().setGroup(group);
         partitions.forEach(partition -> request.addRemoved(partitionRef(partition)));
-        mutateGroups(stub -> stub.commitOffsets(request.build()));
+        return mutateGroups(stub -> stub.commitOffsets(request.build()));
     }
 
     /// Resets a consumer group's committed offsets to a position. Creates the group if it does not
@@ -787,9 +779,9 @@ public final class Admin {
 
     private OffsetResetPlanner resetPlannerFor(String group) {
         try {
-            return new OffsetResetPlanner(rpc, describeGroup(group).partitions());
+            return new OffsetResetPlanner(rpc, describeGroup(group).getPartitionsList());
         } catch (ClientException.Rejected e) {
-            if (e.reason().equals("UNKNOWN_GROUP")) {
+            if (e.reason().equals(ErrorReasons.UNKNOWN_GROUP)) {
                 return new OffsetResetPlanner(rpc, List.of());
             }
             throw e;
@@ -843,29 +835,25 @@ public final class Admin {
     ///
     /// @throws ClientException.Rejected with `UNKNOWN_TRANSACTIONAL_ID` if the id was never
     ///   initialized or has expired
-    public TransactionDescription describeTransaction(String transactionalId) {
+    public DescribeTransactionResponse describeTransaction(String transactionalId) {
         var request =
                 DescribeTransactionRequest.newBuilder().setTransactionalId(transactionalId).build();
         return rpc.query(
-                        TransactionServiceGrpc::newBlockingStub,
-                        stub -> stub.describeTransaction(request))
-                .getTransaction();
+                TransactionServiceGrpc::newBlockingStub, stub -> stub.describeTransaction(request));
     }
 
     /// Aborts the current transaction of a transactional id, as its timeout would. The application
     /// is not fenced: its commit fails, and it can then repeat the transaction.
     ///
-    /// @return the identity of the aborted transaction; empty if there was none, or it ended first
+    /// @return the identity of the aborted transaction in `producer`, which is absent if there was
+    ///   none or it ended first
     /// @throws ClientException.Rejected with `UNKNOWN_TRANSACTIONAL_ID` if the id was never
     ///   initialized or has expired
-    public Optional<ProducerIdentity> abortTransaction(String transactionalId) {
+    public AbortTransactionResponse abortTransaction(String transactionalId) {
         var request =
                 AbortTransactionRequest.newBuilder().setTransactionalId(transactionalId).build();
-        var response =
-                rpc.mutate(
-                        TransactionServiceGrpc::newBlockingStub,
-                        stub -> stub.abortTransaction(request));
-        return response.hasProducer() ? Optional.of(response.getProducer()) : Optional.empty();
+        return rpc.mutate(
+                TransactionServiceGrpc::newBlockingStub, stub -> stub.abortTransaction(request));
     }
 
     /// Returns all partitions of a topic, in ascending order.
@@ -896,7 +884,7 @@ public final class Admin {
         if (!info.getFeaturesList().contains("replica-assignment")) {
             throw new ClientException.Rejected(
                     Status.Code.UNIMPLEMENTED,
-                    "UNSUPPORTED",
+                    ErrorReasons.UNSUPPORTED,
                     "node "
                             + info.getNodeId()
                             + " runs a version of Weir that does not support replica assignments",
@@ -917,8 +905,8 @@ public final class Admin {
         return rpc.query(GroupServiceGrpc::newBlockingStub, call);
     }
 
-    private <T> void mutateGroups(Function<GroupServiceBlockingStub, T> change) {
-        var unused = rpc.mutate(GroupServiceGrpc::newBlockingStub, change);
+    private <T> T mutateGroups(Function<GroupServiceBlockingStub, T> change) {
+        return rpc.mutate(GroupServiceGrpc::newBlockingStub, change);
     }
 
     private <T> T query(Function<MetadataServiceBlockingStub, T> call) {

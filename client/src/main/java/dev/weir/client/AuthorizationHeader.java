@@ -43,7 +43,7 @@ final class AuthorizationHeader extends CallCredentials {
             applier.fail(
                     failure(
                             Status.UNAUTHENTICATED,
-                            "UNAUTHENTICATED",
+                            ErrorReasons.UNAUTHENTICATED,
                             "credentials are sent only over TLS, but the channel to "
                                     + call.getAuthority()
                                     + " is plaintext"));
@@ -60,7 +60,7 @@ final class AuthorizationHeader extends CallCredentials {
             applier.fail(
                     failure(
                             Status.UNAVAILABLE,
-                            "CREDENTIALS_UNAVAILABLE",
+                            ErrorReasons.CREDENTIALS_UNAVAILABLE,
                             "cannot obtain the client's credentials: " + e));
             return;
         }

@@ -88,7 +88,7 @@ public abstract sealed class ClientException extends RuntimeException {
 
         @Override
         public String reason() {
-            return "UNREACHABLE";
+            return ErrorReasons.UNREACHABLE;
         }
     }
 
@@ -135,7 +135,7 @@ public abstract sealed class ClientException extends RuntimeException {
 
         @Override
         public String reason() {
-            return "HANDSHAKE_FAILED";
+            return ErrorReasons.HANDSHAKE_FAILED;
         }
     }
 
@@ -156,7 +156,7 @@ public abstract sealed class ClientException extends RuntimeException {
 
         @Override
         public String reason() {
-            return "CLIENT_UNUSABLE";
+            return ErrorReasons.CLIENT_UNUSABLE;
         }
     }
 
@@ -183,7 +183,7 @@ public abstract sealed class ClientException extends RuntimeException {
 
         @Override
         public String reason() {
-            return "DELIVERY_TIMEOUT";
+            return ErrorReasons.DELIVERY_TIMEOUT;
         }
     }
 
@@ -199,7 +199,7 @@ public abstract sealed class ClientException extends RuntimeException {
 
         @Override
         public String reason() {
-            return "OUTCOME_UNKNOWN";
+            return ErrorReasons.OUTCOME_UNKNOWN;
         }
     }
 
@@ -221,7 +221,7 @@ public abstract sealed class ClientException extends RuntimeException {
 
         @Override
         public String reason() {
-            return "MEMORY_EXHAUSTED";
+            return ErrorReasons.MEMORY_EXHAUSTED;
         }
     }
 
@@ -261,7 +261,7 @@ public abstract sealed class ClientException extends RuntimeException {
 
         @Override
         public String reason() {
-            return "RECORD_TOO_LARGE";
+            return ErrorReasons.RECORD_TOO_LARGE;
         }
     }
 
@@ -333,7 +333,7 @@ public abstract sealed class ClientException extends RuntimeException {
 
         @Override
         public String reason() {
-            return "STORED_BATCH_CORRUPT";
+            return ErrorReasons.STORED_BATCH_CORRUPT;
         }
     }
 
@@ -359,7 +359,7 @@ public abstract sealed class ClientException extends RuntimeException {
 
         @Override
         public String reason() {
-            return "NO_START";
+            return ErrorReasons.NO_START;
         }
     }
 
@@ -372,7 +372,7 @@ public abstract sealed class ClientException extends RuntimeException {
 
         @Override
         public String reason() {
-            return "CLOSED";
+            return ErrorReasons.CLOSED;
         }
     }
 }

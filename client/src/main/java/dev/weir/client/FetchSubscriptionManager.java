@@ -224,7 +224,7 @@ final class FetchSubscriptionManager {
     /// delays of other errors are only hints, and would slow down a failover.
     private void scheduleRetry(PartitionFetchState assignment, ClientException failure) {
         scheduleRetry(assignment);
-        if (failure.reason().equals("QUOTA_EXCEEDED")) {
+        if (failure.reason().equals(ErrorReasons.QUOTA_EXCEEDED)) {
             assignment.postponeRetry(GrpcErrorMapper.retryDelayMs(failure));
         }
     }
@@ -246,7 +246,7 @@ final class FetchSubscriptionManager {
             return;
         }
         var resetPosition = errorPolicy.resetPosition();
-        if (resetPosition != null && failure.reason().equals("OFFSET_OUT_OF_RANGE")) {
+        if (resetPosition != null && failure.reason().equals(ErrorReasons.OFFSET_OUT_OF_RANGE)) {
             LOG.warn(
                     "Cannot fetch from {}: {}; resetting the position to {}",
                     assignment.partition,

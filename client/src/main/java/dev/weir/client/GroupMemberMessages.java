@@ -33,9 +33,6 @@ import java.util.stream.Collectors;
 /// assignment, commit and leave) and the types of the client's membership state machine.
 final class GroupMemberMessages {
 
-    private static final String FENCED = "FENCED_MEMBER_EPOCH";
-    private static final String MOVED = "MEMBER_MOVED";
-
     private GroupMemberMessages() {}
 
     static JoinRequest join(ConsumerConfig config, String memberId) {
@@ -104,7 +101,7 @@ final class GroupMemberMessages {
 
     /// Returns whether offsets were rejected because the member does not own their partitions.
     static boolean isNotOwner(ClientException failure) {
-        return isRemoved(failure) || failure.reason().equals(FENCED);
+        return isRemoved(failure) || failure.reason().equals(ErrorReasons.FENCED_MEMBER_EPOCH);
     }
 
     static MemberAssignment assignment(Assignment assignment) {
@@ -114,7 +111,7 @@ final class GroupMemberMessages {
             var partition =
                     new GroupTopicPartition(
                             each.getTopic(),
-                            ProtoConverter.hex(each.getTopicId()),
+                            AdminResults.hex(each.getTopicId()),
                             each.getPartition());
             if (each.getCreatedAfterSubscription()) {
                 createdAfterSubscription.add(partition);
@@ -166,12 +163,12 @@ final class GroupMemberMessages {
         if (isRemoved(failure)) {
             return new MembershipEndReason.Removed(failure);
         }
-        if (failure.reason().equals("INSTANCE_ID_IN_USE")) {
+        if (failure.reason().equals(ErrorReasons.INSTANCE_ID_IN_USE)) {
             return new MembershipEndReason.InstanceIdInUse(failure);
         }
         // No other consumer has this member id, so the conflict is with one of its own abandoned
         // streams that a node delivered late.
-        boolean isOwnStaleStream = failure.reason().equals(MOVED);
+        boolean isOwnStaleStream = failure.reason().equals(ErrorReasons.MEMBER_MOVED);
         return isOwnStaleStream || GrpcErrorMapper.isRetriable(failure)
                 ? new MembershipEndReason.Disconnected(GrpcErrorMapper.retryDelayMs(failure))
                 : new MembershipEndReason.Rejected(failure);
@@ -179,8 +176,8 @@ final class GroupMemberMessages {
 
     /// Returns whether the failure means that the member was removed from its group.
     static boolean isRemoved(ClientException failure) {
-        return failure.reason().equals("UNKNOWN_MEMBER")
-                || failure.reason().equals("REBALANCE_TIMED_OUT");
+        return failure.reason().equals(ErrorReasons.UNKNOWN_MEMBER)
+                || failure.reason().equals(ErrorReasons.REBALANCE_TIMED_OUT);
     }
 
     /// Returns the error that the coordinator would return for a commit to partitions that the
@@ -188,7 +185,7 @@ final class GroupMemberMessages {
     static ClientException fenced(List<TopicPartition> partitions) {
         return new ClientException.Rejected(
                 io.grpc.Status.Code.FAILED_PRECONDITION,
-                FENCED,
+                ErrorReasons.FENCED_MEMBER_EPOCH,
                 "cannot commit offsets for partitions that are not assigned to this consumer: "
                         + partitions,
                 Map.of("rejected_partitions", partitions.toString()),

@@ -21,7 +21,6 @@ import java.util.OptionalLong;
 final class GrpcErrorMapper {
 
     private static final String DOMAIN = "weir";
-    private static final String UNKNOWN_TOPIC = "UNKNOWN_TOPIC_OR_PARTITION";
 
     private GrpcErrorMapper() {}
 
@@ -115,9 +114,9 @@ final class GrpcErrorMapper {
                     rejected.retryDelay().isPresent()
                             || rejected.code() == io.grpc.Status.Code.UNAVAILABLE
                             || rejected.code() == io.grpc.Status.Code.DEADLINE_EXCEEDED
-                            || rejected.reason().equals("NOT_LEADER")
-                            || rejected.reason().equals("FENCED_LEADER_EPOCH")
-                            || rejected.reason().equals("OUTCOME_UNKNOWN");
+                            || rejected.reason().equals(ErrorReasons.NOT_LEADER)
+                            || rejected.reason().equals(ErrorReasons.FENCED_LEADER_EPOCH)
+                            || rejected.reason().equals(ErrorReasons.OUTCOME_UNKNOWN);
             case ClientException.HandshakeFailed ignored -> false;
             case ClientException.DeliveryTimeout ignored -> false;
             case ClientException.OutcomeUnknown ignored -> false;
@@ -134,7 +133,7 @@ final class GrpcErrorMapper {
     /// certificates or credentials of one of them are corrected.
     static boolean isAuthenticationFailure(ClientException failure) {
         return failure instanceof ClientException.HandshakeFailed
-                || failure.reason().equals("UNAUTHENTICATED");
+                || failure.reason().equals(ErrorReasons.UNAUTHENTICATED);
     }
 
     /// Returns the delay that the node requested before a retry, in milliseconds, or 0.
@@ -148,21 +147,21 @@ final class GrpcErrorMapper {
     /// should be tried.
     static boolean isNodeFailure(ClientException failure) {
         return failure instanceof ClientException.Unreachable
-                || failure.reason().equals("NODE_STOPPING")
-                || failure.reason().equals("NODE_NOT_READY")
-                || failure.reason().equals("UNAVAILABLE");
+                || failure.reason().equals(ErrorReasons.NODE_STOPPING)
+                || failure.reason().equals(ErrorReasons.NODE_NOT_READY)
+                || failure.reason().equals(ErrorReasons.UNAVAILABLE);
     }
 
     /// Returns whether the node does not know the topic, by name or by id. Applications use only
     /// names, but the client uses the id where a recreated topic must not match.
     static boolean isUnknownTopic(ClientException failure) {
-        return failure.reason().equals(UNKNOWN_TOPIC)
-                || failure.reason().equals("UNKNOWN_TOPIC_ID");
+        return failure.reason().equals(ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION)
+                || failure.reason().equals(ErrorReasons.UNKNOWN_TOPIC_ID);
     }
 
     /// Returns whether the node rejected a fetch because a stored batch is corrupt.
     static boolean isCorruptBatch(ClientException.Rejected failure) {
-        return failure.reason().equals("STORED_BATCH_CORRUPT");
+        return failure.reason().equals(ErrorReasons.STORED_BATCH_CORRUPT);
     }
 
     /// Converts a broker's report of a corrupt batch to the exception that the reader throws for
@@ -190,7 +189,7 @@ final class GrpcErrorMapper {
     static ClientException.Rejected unknownPartition(String topic, String partition) {
         return new ClientException.Rejected(
                 io.grpc.Status.Code.NOT_FOUND,
-                UNKNOWN_TOPIC,
+                ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION,
                 "topic " + topic + " has no partition " + partition,
                 Map.of("topic", topic, "partition", partition),
                 Optional.empty());
@@ -200,7 +199,7 @@ final class GrpcErrorMapper {
     static ClientException.Rejected deletedTopic(String topic, boolean isRecreated) {
         return new ClientException.Rejected(
                 io.grpc.Status.Code.NOT_FOUND,
-                UNKNOWN_TOPIC,
+                ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION,
                 isRecreated
                         ? "topic "
                                 + topic
@@ -215,7 +214,7 @@ final class GrpcErrorMapper {
     static ClientException.Rejected removedPartitions(String topic, int count) {
         return new ClientException.Rejected(
                 io.grpc.Status.Code.NOT_FOUND,
-                UNKNOWN_TOPIC,
+                ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION,
                 "topic "
                         + topic
                         + " was deleted and recreated, and now has only partitions 0 to "
@@ -228,7 +227,7 @@ final class GrpcErrorMapper {
     static ClientException.Rejected noLeader(TopicPartition partition) {
         return new ClientException.Rejected(
                 io.grpc.Status.Code.UNAVAILABLE,
-                "NO_LEADER",
+                ErrorReasons.NO_LEADER,
                 partition + " has no leader",
                 Map.of(
                         "topic",

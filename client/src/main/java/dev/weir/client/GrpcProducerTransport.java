@@ -177,7 +177,7 @@ final class GrpcProducerTransport implements SenderLoop.Transport {
                     void onFailure(ClientException failure) {
                         // Older nodes report a lost controller response as a non-retriable error.
                         var rejection =
-                                failure.reason().equals("CHANGE_OUTCOME_UNKNOWN")
+                                failure.reason().equals(ErrorReasons.CHANGE_OUTCOME_UNKNOWN)
                                         ? null
                                         : fatalError(address, failure);
                         loop.post((core, nowNs) -> core.onIdentityFailed(rejection, nowNs));

@@ -159,7 +159,7 @@ public final class OffsetPreservingWriter implements AutoCloseable {
         private ClientException tooLarge(int size) {
             return new ClientException.Rejected(
                     Status.Code.RESOURCE_EXHAUSTED,
-                    "MESSAGE_TOO_LARGE",
+                    ErrorReasons.MESSAGE_TOO_LARGE,
                     "a produce request of %d bytes is too large for %s, whose grpc.max.message.bytes is %d"
                             .formatted(size, node, maxMessageBytes),
                     Map.of("limit", String.valueOf(maxMessageBytes)),

@@ -2,6 +2,7 @@
 package dev.weir.client;
 
 import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.GroupPartition;
 import dev.weir.api.v1.ListOffsetsRequest;
 import dev.weir.api.v1.ListOffsetsResponse;
 
@@ -19,16 +20,14 @@ import java.util.stream.Collectors;
 final class OffsetResetPlanner {
 
     private final RetryingRpcClient rpc;
-    private final Map<TopicPartition, GroupDescription.Partition> partitions;
+    private final Map<TopicPartition, GroupPartition> partitions;
 
     /// @param partitions the group's current committed offsets and owners
-    OffsetResetPlanner(RetryingRpcClient rpc, List<GroupDescription.Partition> partitions) {
+    OffsetResetPlanner(RetryingRpcClient rpc, List<GroupPartition> partitions) {
         this.rpc = rpc;
         this.partitions =
                 partitions.stream()
-                        .collect(
-                                Collectors.toMap(
-                                        GroupDescription.Partition::partition, each -> each));
+                        .collect(Collectors.toMap(AdminResults::topicPartition, each -> each));
     }
 
     /// Plans a reset of each partition to `position`. An explicit offset is clamped to the range
@@ -70,12 +69,12 @@ final class OffsetResetPlanner {
                                     var old =
                                             current == null
                                                     ? OptionalLong.empty()
-                                                    : current.committedOffset();
+                                                    : AdminResults.committedOffset(current);
                                     return new Results.OffsetResetImpl(
                                             partition,
                                             old,
                                             newOffset.applyAsLong(partition, old),
-                                            current == null ? "" : current.owner());
+                                            current == null ? "" : current.getOwner());
                                 })
                         .toList();
     }

@@ -35,17 +35,18 @@ final class ProduceResponseParser {
         var failure = GrpcErrorMapper.toException(response.getError());
         long delayMs = failure.retryDelay().map(Duration::toMillis).orElse(0L);
         return switch (failure.reason()) {
-            case "OUT_OF_ORDER_SEQUENCE", "UNKNOWN_PRODUCER_ID" ->
+            case ErrorReasons.OUT_OF_ORDER_SEQUENCE, ErrorReasons.UNKNOWN_PRODUCER_ID ->
                     new ProduceAttemptResult.OutOfSequence(failure);
-            case "PRODUCER_FENCED" -> new ProduceAttemptResult.Fenced(failure);
+            case ErrorReasons.PRODUCER_FENCED -> new ProduceAttemptResult.Fenced(failure);
             // A leader with slightly stale metadata may not have a new topic yet. The following
             // leader lookup determines whether the topic exists.
-            case "NOT_LEADER",
-                    "FENCED_LEADER_EPOCH",
-                    "UNKNOWN_TOPIC_ID",
-                    "UNKNOWN_TOPIC_OR_PARTITION" ->
+            case ErrorReasons.NOT_LEADER,
+                    ErrorReasons.FENCED_LEADER_EPOCH,
+                    ErrorReasons.UNKNOWN_TOPIC_ID,
+                    ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION ->
                     new ProduceAttemptResult.Retry(false, true, delayMs, failure);
-            case "OUTCOME_UNKNOWN" -> new ProduceAttemptResult.Retry(true, false, delayMs, failure);
+            case ErrorReasons.OUTCOME_UNKNOWN ->
+                    new ProduceAttemptResult.Retry(true, false, delayMs, failure);
             default ->
                     GrpcErrorMapper.isRetriable(failure)
                             ? new ProduceAttemptResult.Retry(false, false, delayMs, failure)

@@ -534,7 +534,7 @@ public final class Reader implements AutoCloseable {
                 // A leader with stale metadata may not have a new topic yet. The following leader
                 // lookup determines whether the topic exists.
                 subscriptions.scheduleRetry(assignment);
-            } else if (failure.reason().equals("OFFSET_OUT_OF_RANGE")
+            } else if (failure.reason().equals(ErrorReasons.OFFSET_OUT_OF_RANGE)
                     && assignment.isNextResponseUnvalidated()) {
                 // A new leader may have a shorter log. If not, the error is repeated.
                 subscriptions.revalidate(assignment);

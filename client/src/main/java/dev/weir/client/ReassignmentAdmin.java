@@ -2,18 +2,20 @@
 package dev.weir.client;
 
 import dev.weir.api.v1.BalanceClusterRequest;
+import dev.weir.api.v1.BalanceClusterResponse;
 import dev.weir.api.v1.CancelDecommissionRequest;
 import dev.weir.api.v1.CancelDecommissionResponse;
 import dev.weir.api.v1.CancelReassignmentsRequest;
 import dev.weir.api.v1.CancelReassignmentsResponse;
 import dev.weir.api.v1.ChangeReplicationFactorRequest;
+import dev.weir.api.v1.ChangeReplicationFactorResponse;
 import dev.weir.api.v1.DecommissionNodeRequest;
 import dev.weir.api.v1.DecommissionNodeResponse;
 import dev.weir.api.v1.ListReassignmentsRequest;
 import dev.weir.api.v1.ListReassignmentsResponse;
 import dev.weir.api.v1.PartitionRef;
 import dev.weir.api.v1.ReassignPartitionsRequest;
-import dev.weir.api.v1.ReassignmentPlan;
+import dev.weir.api.v1.ReassignPartitionsResponse;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.ReassignmentServiceGrpc.ReassignmentServiceBlockingStub;
 import dev.weir.api.v1.ReassignmentTarget;
@@ -45,7 +47,7 @@ public final class ReassignmentAdmin {
     /// @param validateOnly whether to return the plan without starting it
     /// @throws ClientException.Rejected with `UNKNOWN_TOPIC_OR_PARTITION`,
     ///   `INVALID_REPLICA_ASSIGNMENT` or `INSUFFICIENT_DISK_SPACE`
-    public ReassignmentPlan reassign(
+    public ReassignPartitionsResponse reassign(
             Map<TopicPartition, List<Integer>> targets, boolean validateOnly) {
         var request = ReassignPartitionsRequest.newBuilder().setValidateOnly(validateOnly);
         targets.forEach(
@@ -55,7 +57,7 @@ public final class ReassignmentAdmin {
                                         .setTopic(ProtoConverter.topicRef(partition.topic()))
                                         .setPartition(partition.partition())
                                         .addAllTargetReplicas(replicas)));
-        return repeatable(stub -> stub.reassignPartitions(request.build())).getPlan();
+        return repeatable(stub -> stub.reassignPartitions(request.build()));
     }
 
     /// Returns partitions to their original replicas. An invalid request changes nothing.
@@ -98,7 +100,7 @@ public final class ReassignmentAdmin {
     /// @param validateOnly whether to return the plan without starting it
     /// @throws ClientException.Rejected with `INVALID_REPLICATION_FACTOR` or
     ///   `INSUFFICIENT_DISK_SPACE`
-    public ReassignmentPlan changeReplicationFactor(
+    public ChangeReplicationFactorResponse changeReplicationFactor(
             String topic, int replicationFactor, boolean validateOnly) {
         var request =
                 ChangeReplicationFactorRequest.newBuilder()
@@ -106,16 +108,16 @@ public final class ReassignmentAdmin {
                         .setReplicationFactor(replicationFactor)
                         .setValidateOnly(validateOnly)
                         .build();
-        return repeatable(stub -> stub.changeReplicationFactor(request)).getPlan();
+        return repeatable(stub -> stub.changeReplicationFactor(request));
     }
 
     /// Spreads the replicas and preferred leaders evenly over the live nodes.
     ///
     /// @param validateOnly whether to return the plan without starting it
     /// @return a plan without partitions if the cluster is already balanced
-    public ReassignmentPlan balance(boolean validateOnly) {
+    public BalanceClusterResponse balance(boolean validateOnly) {
         var request = BalanceClusterRequest.newBuilder().setValidateOnly(validateOnly).build();
-        return repeatable(stub -> stub.balanceCluster(request)).getPlan();
+        return repeatable(stub -> stub.balanceCluster(request));
     }
 
     /// Starts or advances the decommission of a node. Repeat the call, for example once per second,

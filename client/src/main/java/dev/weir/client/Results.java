@@ -1,17 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.client;
 
-import dev.weir.api.v1.DeletionPlan;
-import dev.weir.api.v1.Membership;
 import dev.weir.record.Record;
 import dev.weir.record.RecordBatch;
 
-import org.jspecify.annotations.Nullable;
-
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /// The implementations of the client's result types.
@@ -22,111 +16,40 @@ final class Results {
 
     private Results() {}
 
-    record AlteredTopicImpl(
-            TopicDescription topic, List<String> warnings, DeletionPlan deletionPlan)
-            implements AlteredTopic {}
-
-    record ClusterDescriptionImpl(
-            String clusterId,
-            OptionalInt controllerId,
-            List<ClusterDescription.Broker> brokers,
-            long metadataOffset,
-            int featureLevel)
-            implements ClusterDescription {}
-
-    record BrokerImpl(
-            int nodeId,
-            String address,
-            String rack,
-            boolean isFenced,
-            String incarnation,
-            List<String> directoryIds,
-            long registration,
-            Optional<ClusterDescription.NodeInfo> info,
-            Membership membership,
-            int minFeatureLevel,
-            int maxFeatureLevel)
-            implements ClusterDescription.Broker {}
-
-    record NodeInfoImpl(String version, String commit, long clockAheadMs, String clockWarning)
-            implements ClusterDescription.NodeInfo {}
-
-    record ConfigValueImpl(
-            String name,
-            String value,
-            String source,
-            String defaultValue,
-            String description,
-            boolean isDynamic,
-            boolean isSensitive)
-            implements ConfigValue {}
-
     record ConsumerRecordImpl(TopicPartition partition, int leaderEpoch, Record record)
-            implements ConsumerRecord {}
+            implements ConsumerRecord {
 
-    record DeletedRecordsImpl(
-            TopicPartition partition,
-            long logStartOffset,
-            ClientException.@Nullable Rejected failure)
-            implements DeletedRecords {}
+        @Override
+        public String toString() {
+            return "ConsumerRecord[partition=%s, leaderEpoch=%s, record=%s]"
+                    .formatted(partition, leaderEpoch, record);
+        }
+    }
 
     record FetchedBatchImpl(TopicPartition partition, long fromOffset, RecordBatch batch)
-            implements FetchedBatch {}
+            implements FetchedBatch {
 
-    record GroupDescriptionImpl(
-            String groupId,
-            GroupState state,
-            int coordinator,
-            Assignor assignor,
-            List<GroupDescription.Member> members,
-            List<GroupDescription.Partition> partitions,
-            boolean isClassic,
-            String protocolType,
-            String protocol)
-            implements GroupDescription {}
-
-    record MemberImpl(
-            String id,
-            String groupInstanceId,
-            String clientId,
-            long epoch,
-            boolean isConnected,
-            boolean isStandby,
-            List<String> topics,
-            String topicPattern,
-            String host)
-            implements GroupDescription.Member {}
-
-    record GroupPartitionImpl(
-            TopicPartition partition,
-            String owner,
-            OptionalLong committedOffset,
-            String metadata,
-            OptionalLong highWatermark,
-            OptionalLong lag)
-            implements GroupDescription.Partition {}
-
-    record GroupListingImpl(String groupId, GroupState state, int memberCount, boolean isClassic)
-            implements GroupListing {}
+        @Override
+        public String toString() {
+            return "FetchedBatch[partition=%s, fromOffset=%s, batch=%s]"
+                    .formatted(partition, fromOffset, batch);
+        }
+    }
 
     record OffsetResetImpl(
             TopicPartition partition, OptionalLong oldOffset, long newOffset, String owner)
-            implements OffsetReset {}
+            implements OffsetReset {
 
-    record QuorumDescriptionImpl(
-            OptionalInt leaderId,
-            long term,
-            long committedIndex,
-            long appliedIndex,
-            List<QuorumDescription.Voter> voters,
-            List<QuorumDescription.Observer> observers)
-            implements QuorumDescription {}
-
-    record ObserverImpl(int nodeId, OptionalLong matchIndex)
-            implements QuorumDescription.Observer {}
-
-    record VoterImpl(int nodeId, String peerId, String address, OptionalLong matchIndex)
-            implements QuorumDescription.Voter {}
+        @Override
+        public String toString() {
+            return "OffsetReset[partition=%s, oldOffset=%s, newOffset=%s, owner=%s]"
+                    .formatted(
+                            partition,
+                            oldOffset.isPresent() ? oldOffset.getAsLong() : "none",
+                            newOffset,
+                            owner);
+        }
+    }
 
     record ReceiptImpl(
             String topic,
@@ -137,81 +60,41 @@ final class Results {
             List<Integer> replicas,
             List<Integer> durableReplicas,
             long logAppendTimeMs)
-            implements Receipt {}
+            implements Receipt {
 
-    record ReplicaUsageImpl(
-            int partition,
-            int nodeId,
-            long sizeBytes,
-            long bytesPerSecond,
-            OptionalLong lastWriteMs)
-            implements ReplicaUsage {}
-
-    record SalvageResultImpl(
-            int nodeId,
-            long logStartOffset,
-            long nextOffset,
-            List<SalvageResult.Range> lost,
-            long skippedOffsets,
-            List<Integer> unavailableNodes)
-            implements SalvageResult {}
-
-    record RangeImpl(long startOffset, long endOffset) implements SalvageResult.Range {}
-
-    record ServerInfoImpl(
-            String clusterId,
-            int nodeId,
-            String version,
-            List<String> features,
-            int maxBatchBytes,
-            int maxMessageBytes,
-            long initialProduceCreditBytes,
-            int maxInFlightBatches,
-            long maxFetchCreditBytes)
-            implements ServerInfo {}
+        @Override
+        public String toString() {
+            return ("Receipt[partition=%s-%s, offset=%s, leaderEpoch=%s, durability=%s,"
+                            + " replicas=%s, durableReplicas=%s, logAppendTimeMs=%s]")
+                    .formatted(
+                            topic,
+                            partition,
+                            offset,
+                            leaderEpoch,
+                            durability,
+                            replicas,
+                            durableReplicas,
+                            logAppendTimeMs);
+        }
+    }
 
     record BoundsImpl(long logStartOffset, long highWatermark, long lastStableOffset)
-            implements StoredBatchReader.Bounds {}
+            implements StoredBatchReader.Bounds {
+
+        @Override
+        public String toString() {
+            return "Bounds[logStartOffset=%s, highWatermark=%s, lastStableOffset=%s]"
+                    .formatted(logStartOffset, highWatermark, lastStableOffset);
+        }
+    }
 
     record ChunkImpl(ByteBuffer batches, long lastStableOffset, int leaderEpoch)
-            implements StoredBatchReader.Chunk {}
+            implements StoredBatchReader.Chunk {
 
-    record TopicDescriptionImpl(
-            String name,
-            String id,
-            boolean isInternal,
-            List<TopicDescription.Partition> partitions,
-            List<ConfigValue> configs,
-            long metadataOffset)
-            implements TopicDescription {}
-
-    record PartitionDescriptionImpl(
-            int partition,
-            OptionalInt leader,
-            String leaderAddress,
-            int leaderEpoch,
-            int partitionEpoch,
-            List<Integer> replicas,
-            List<Integer> isr,
-            List<Integer> elr,
-            List<Integer> recovering,
-            OptionalLong logStartOffset,
-            OptionalLong highWatermark,
-            List<Integer> targetReplicas,
-            List<Integer> addedReplicas)
-            implements TopicDescription.Partition {}
-
-    record TopicListingImpl(
-            String name, String id, int partitions, int replicationFactor, boolean isInternal)
-            implements TopicListing {}
-
-    record VoterChangeImpl(
-            List<Integer> previousVoters,
-            List<VoterChange.Step> steps,
-            int completedSteps,
-            List<String> warnings)
-            implements VoterChange {}
-
-    record StepImpl(List<Integer> voters, List<Integer> added, List<Integer> removed)
-            implements VoterChange.Step {}
+        @Override
+        public String toString() {
+            return "Chunk[batches=%s bytes, lastStableOffset=%s, leaderEpoch=%s]"
+                    .formatted(batches.remaining(), lastStableOffset, leaderEpoch);
+        }
+    }
 }

@@ -4,6 +4,7 @@ package dev.weir.client;
 import dev.weir.api.v1.AclBinding;
 import dev.weir.api.v1.AclBindingFilter;
 import dev.weir.api.v1.AlterQuotasRequest;
+import dev.weir.api.v1.AlterQuotasResponse;
 import dev.weir.api.v1.BlockUsersRequest;
 import dev.weir.api.v1.BlockUsersResponse;
 import dev.weir.api.v1.CreateAclsRequest;
@@ -29,6 +30,7 @@ import dev.weir.api.v1.SecurityServiceGrpc.SecurityServiceBlockingStub;
 import dev.weir.api.v1.SetPasswordRequest;
 import dev.weir.api.v1.SetPasswordResponse;
 import dev.weir.api.v1.UnblockUsersRequest;
+import dev.weir.api.v1.UnblockUsersResponse;
 import dev.weir.api.v1.UserDescription;
 import dev.weir.api.v1.WhoAmIRequest;
 import dev.weir.api.v1.WhoAmIResponse;
@@ -120,9 +122,9 @@ public final class SecurityAdmin {
     /// Removes the blocks of users. Succeeds also for a user that is not blocked.
     ///
     /// @param names 1 to 10,000 names
-    public void unblockUsers(Collection<String> names) {
+    public UnblockUsersResponse unblockUsers(Collection<String> names) {
         var request = UnblockUsersRequest.newBuilder().addAllNames(names).build();
-        repeatable(stub -> stub.unblockUsers(request));
+        return repeatable(stub -> stub.unblockUsers(request));
     }
 
     /// Returns the names of the blocked users, sorted.
@@ -174,9 +176,9 @@ public final class SecurityAdmin {
     ///
     /// @param changes 1 to 10,000 changes
     /// @throws ClientException.Rejected with `INVALID_REQUEST`
-    public void alterQuotas(Collection<QuotaAlteration> changes) {
+    public AlterQuotasResponse alterQuotas(Collection<QuotaAlteration> changes) {
         var request = AlterQuotasRequest.newBuilder().addAllChanges(changes).build();
-        repeatable(stub -> stub.alterQuotas(request));
+        return repeatable(stub -> stub.alterQuotas(request));
     }
 
     /// Returns all quotas, sorted by entity.

@@ -19,14 +19,14 @@ sealed interface TransactionOutcome {
         /// tell that another instance has started.
         private static final Set<String> TRANSIENT_REASONS =
                 Set.of(
-                        "DELIVERY_TIMEOUT",
-                        "MEMORY_EXHAUSTED",
-                        "OUTCOME_UNKNOWN",
-                        "OUT_OF_ORDER_SEQUENCE",
-                        "PRODUCER_FENCED",
-                        "TRANSACTION_ABORTED",
-                        "UNKNOWN_PRODUCER_ID",
-                        "UNKNOWN_TRANSACTIONAL_ID");
+                        ErrorReasons.DELIVERY_TIMEOUT,
+                        ErrorReasons.MEMORY_EXHAUSTED,
+                        ErrorReasons.OUTCOME_UNKNOWN,
+                        ErrorReasons.OUT_OF_ORDER_SEQUENCE,
+                        ErrorReasons.PRODUCER_FENCED,
+                        ErrorReasons.TRANSACTION_ABORTED,
+                        ErrorReasons.UNKNOWN_PRODUCER_ID,
+                        ErrorReasons.UNKNOWN_TRANSACTIONAL_ID);
 
         /// Classifies the failure of a part of the transaction, such as a write.
         static Aborted of(ClientException cause) {

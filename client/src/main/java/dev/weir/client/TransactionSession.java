@@ -35,7 +35,6 @@ final class TransactionSession {
     /// because a coordinator with a slow disk needs as long for every attempt.
     private static final long INITIAL_ATTEMPT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final String FENCED = "PRODUCER_FENCED";
     private static final TransactRequest COMMIT =
             TransactRequest.newBuilder().setCommit(TransactionCommit.getDefaultInstance()).build();
     private static final TransactRequest ABORT =
@@ -102,7 +101,7 @@ final class TransactionSession {
         try {
             return onEnded(stream.call(COMMIT, attemptTimeoutNs).getEnded());
         } catch (ClientException e) {
-            if (e.reason().equals(FENCED)) {
+            if (e.reason().equals(ErrorReasons.PRODUCER_FENCED)) {
                 return abortedByStream(e);
             }
             return repeatCommit();
@@ -116,7 +115,7 @@ final class TransactionSession {
         try {
             var unused = onEnded(current().call(ABORT, attemptTimeoutNs).getEnded());
         } catch (ClientException e) {
-            if (e.reason().equals(FENCED)) {
+            if (e.reason().equals(ErrorReasons.PRODUCER_FENCED)) {
                 return abortedByStream(e);
             }
         }
@@ -178,7 +177,7 @@ final class TransactionSession {
     }
 
     private static TransactionOutcome abortedByStream(ClientException failure) {
-        return failure.reason().equals(FENCED)
+        return failure.reason().equals(ErrorReasons.PRODUCER_FENCED)
                 ? new TransactionOutcome.Aborted(failure, false)
                 : TransactionOutcome.Aborted.of(failure);
     }

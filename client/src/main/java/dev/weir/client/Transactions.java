@@ -225,7 +225,7 @@ public final class Transactions implements AutoCloseable {
         var aborted =
                 new ClientException.Rejected(
                         Status.Code.ABORTED,
-                        "TRANSACTION_ABORTED",
+                        ErrorReasons.TRANSACTION_ABORTED,
                         message,
                         Map.of(),
                         Optional.empty());

@@ -159,7 +159,7 @@ final class TransformPipeline implements ProcessingProgress, AutoCloseable {
 
     private void onAborted(TransactionOutcome.Aborted aborted) {
         var cause = aborted.cause();
-        if (!aborted.isTransient() && cause.reason().equals("PRODUCER_FENCED")) {
+        if (!aborted.isTransient() && cause.reason().equals(ErrorReasons.PRODUCER_FENCED)) {
             // Nobody else has this id, so a node has delivered an abandoned start late.
             closeTransactions();
         } else if (!aborted.isTransient() && !GroupMemberMessages.isNotOwner(cause)) {

@@ -11,8 +11,8 @@
 ///
 /// Failures are reported as [ClientException].
 ///
-/// Results, such as [Receipt] and [TopicDescription], are sealed interfaces that may gain methods
-/// in any release. Their instances are compared by value.
+/// [Admin] returns the protobuf messages of the gRPC API. Other results, such as [Receipt], are
+/// sealed interfaces that may gain methods in any release. Both are compared by value.
 ///
 /// This package contains the threads, clocks, channels and streams, and [dev.weir.client.core]
 /// contains the I/O-free logic that they drive. A producer's sending state is confined to its

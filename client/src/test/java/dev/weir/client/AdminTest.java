@@ -37,7 +37,6 @@ import org.junit.jupiter.api.Timeout;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -85,25 +84,31 @@ class AdminTest {
 
     @Test
     void skipsUnreachableBootstrapAddress() {
-        assertThat(admin.serverInfo().clusterId()).isEqualTo("fake");
+        assertThat(admin.serverInfo().getClusterId()).isEqualTo("fake");
     }
 
     @Test
     void createTopicReturnsTypedDescription() {
-        var topic =
+        var response =
                 admin.createTopic(
                         new NewTopic("t", 1, 0, Map.of("segment.bytes", "1048576")), false);
+        var topic = response.getTopic();
 
-        assertThat(topic.id()).isEqualTo("01020304");
-        assertThat(topic.metadataOffset()).isEqualTo(12);
-        var partition = topic.partitions().getFirst();
-        assertThat(partition.leader()).hasValue(1);
-        assertThat(partition.highWatermark()).isEqualTo(OptionalLong.of(10));
-        assertThat(partition.logStartOffset()).isEmpty();
-        assertThat(topic.configs())
+        assertThat(AdminResults.hex(topic.getId())).isEqualTo("01020304");
+        assertThat(response.getMetadataOffset()).isEqualTo(12);
+        var partition = topic.getPartitions(0);
+        assertThat(AdminResults.leader(partition)).hasValue(1);
+        assertThat(AdminResults.highWatermark(partition)).isEqualTo(OptionalLong.of(10));
+        assertThat(AdminResults.logStartOffset(partition)).isEmpty();
+        assertThat(topic.getConfigsList())
                 .containsExactly(
-                        new Results.ConfigValueImpl(
-                                "segment.bytes", "1048576", "topic", "268435456", "", true, false));
+                        ConfigEntry.newBuilder()
+                                .setName("segment.bytes")
+                                .setValue("1048576")
+                                .setSource(ConfigSource.CONFIG_SOURCE_TOPIC)
+                                .setDefaultValue("268435456")
+                                .setDynamic(true)
+                                .build());
     }
 
     @Test
@@ -138,16 +143,21 @@ class AdminTest {
         var quorum = admin.describeQuorum();
 
         assertThat(quorumCalls).hasValue(3);
-        assertThat(quorum.leaderId()).isEqualTo(OptionalInt.empty());
-        assertThat(quorum.voters())
-                .containsExactly(new Results.VoterImpl(1, "p1", "h:1", OptionalLong.empty()));
+        assertThat(quorum.hasLeaderId()).isFalse();
+        assertThat(quorum.getVotersList())
+                .containsExactly(
+                        QuorumVoter.newBuilder()
+                                .setNodeId(1)
+                                .setPeerId("p1")
+                                .setAddress("h:1")
+                                .build());
     }
 
     @Test
     void alterTopicReturnsWarnings() {
         var altered = admin.alterTopic("t", new TopicChange(4, Map.of(), List.of()), false);
 
-        assertThat(altered.warnings()).containsExactly("keys move");
+        assertThat(altered.getWarningsList()).containsExactly("keys move");
     }
 
     @Test

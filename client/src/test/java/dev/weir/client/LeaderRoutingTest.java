@@ -238,9 +238,9 @@ class LeaderRoutingTest {
             send(producer, "v");
         }
 
-        var described = client.admin().describeTopic("t");
+        var described = client.admin().describeTopic("t").getTopic();
 
-        assertThat(described.partitions().getFirst().highWatermark()).hasValue(1);
+        assertThat(AdminResults.highWatermark(described.getPartitions(0))).hasValue(1);
     }
 
     private static void awaitPositive(java.util.function.IntSupplier value) {

@@ -10,6 +10,7 @@ import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.Credentials;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -199,22 +200,25 @@ public final class DocSamples {
         try {
             admin.createTopic(NewTopic.of("orders", 6));
         } catch (ClientException.Rejected e) {
-            if (!e.reason().equals("TOPIC_EXISTS")) {
+            if (!e.reason().equals(ErrorReasons.TOPIC_EXISTS)) {
                 throw e;
             }
         }
-        for (var partition : admin.describeTopic("orders").partitions()) {
-            System.out.println(partition.partition() + " is in sync on " + partition.isr());
+        for (var partition : admin.describeTopic("orders").getTopic().getPartitionsList()) {
+            System.out.println(
+                    partition.getPartition() + " is in sync on " + partition.getIsrList());
         }
 
         var change = new TopicChange(12, Map.of("retention.ms", "30d"), List.of());
         var altered = admin.alterTopic("orders", change, AlterMode.KEEP_RECORDS);
-        altered.warnings().forEach(System.out::println);
+        altered.getWarningsList().forEach(System.out::println);
 
         var partitions = admin.partitionsFor("orders");
         admin.resetOffsets("billing", partitions, StartPosition.EARLIEST, /* dryRun= */ false);
-        for (var each : admin.describeGroup("billing").partitions()) {
-            each.lag().ifPresent(lag -> System.out.println(each.partition() + " has lag " + lag));
+        for (var each : admin.describeGroup("billing").getPartitionsList()) {
+            if (each.hasLag()) {
+                System.out.println(each.getPartition() + " has lag " + each.getLag());
+            }
         }
     }
 
@@ -233,7 +237,7 @@ public final class DocSamples {
             consumer.commitSync();
         } catch (ClientException e) {
             switch (e.reason()) {
-                case "FENCED_MEMBER_EPOCH", "UNKNOWN_MEMBER" ->
+                case ErrorReasons.FENCED_MEMBER_EPOCH, ErrorReasons.UNKNOWN_MEMBER ->
                         System.out.println("partitions were reassigned: " + e.getMessage());
                 default -> throw e;
             }

@@ -5,6 +5,7 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.client.AdminResults;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -176,18 +177,17 @@ class CorruptLogRepairTest {
     }
 
     private static int leader(String topic) {
-        return client.admin().describeTopic(topic).partitions().getFirst().leader().orElseThrow();
+        return AdminResults.leader(client.admin().describeTopic(topic).getTopic().getPartitions(0))
+                .orElseThrow();
     }
 
     private static int isr(String topic) {
-        return client.admin().describeTopic(topic).partitions().getFirst().isr().size();
+        return client.admin().describeTopic(topic).getTopic().getPartitions(0).getIsrCount();
     }
 
     private static Path firstSegment(String topic, int node) throws IOException {
         var id =
-                client.admin()
-                        .describeTopic(topic)
-                        .id()
+                AdminResults.hex(client.admin().describeTopic(topic).getTopic().getId())
                         .replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5");
         return directory
                 .resolve("node-" + node)

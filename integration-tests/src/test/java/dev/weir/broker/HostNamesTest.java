@@ -103,7 +103,10 @@ class HostNamesTest {
                 var producer = client.producer(ProducerConfig.DEFAULT);
                 var reader = client.reader(ReaderConfig.DEFAULT)) {
             var admin = client.admin();
-            assertThat(admin.createTopic(new NewTopic("t", 1, nodes, Map.of()), false).partitions())
+            assertThat(
+                            admin.createTopic(new NewTopic("t", 1, nodes, Map.of()), false)
+                                    .getTopic()
+                                    .getPartitionsList())
                     .hasSize(1);
             var receipt =
                     producer.send(ProducerRecord.ofUtf8("t", "v"))

@@ -99,7 +99,7 @@ class LargeRecordTest {
         var configs = Map.of("max.message.bytes", String.valueOf(32 << 20));
         cluster.createTopic(topic, 1, configs);
         cluster.awaitMetadataSync();
-        leader = client.admin().describeTopic(topic).partitions().getFirst().replicas().getFirst();
+        leader = client.admin().describeTopic(topic).getTopic().getPartitions(0).getReplicas(0);
     }
 
     @AfterEach
@@ -194,7 +194,12 @@ class LargeRecordTest {
     private void awaitFullIsr() {
         await("all followers are in sync")
                 .until(
-                        () -> client.admin().describeTopic(topic).partitions().getFirst().isr(),
+                        () ->
+                                client.admin()
+                                        .describeTopic(topic)
+                                        .getTopic()
+                                        .getPartitions(0)
+                                        .getIsrList(),
                         isr -> isr.size() >= 3);
     }
 

@@ -80,8 +80,8 @@ class MultipleDirectoriesTest {
     }
 
     private static long replicasInSync(WeirClient client) {
-        return client.admin().describeTopic("orders").partitions().stream()
-                .mapToInt(partition -> partition.isr().size())
+        return client.admin().describeTopic("orders").getTopic().getPartitionsList().stream()
+                .mapToInt(partition -> partition.getIsrCount())
                 .sum();
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.weir.client.AdminResults;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
@@ -33,11 +34,11 @@ class SingleBootstrapFailoverTest {
             int leader;
             try (var client = connect(cluster, 1)) {
                 leader =
-                        client.admin()
-                                .describeTopic("orders")
-                                .partitions()
-                                .getFirst()
-                                .leader()
+                        AdminResults.leader(
+                                        client.admin()
+                                                .describeTopic("orders")
+                                                .getTopic()
+                                                .getPartitions(0))
                                 .orElseThrow();
             }
 
@@ -54,7 +55,13 @@ class SingleBootstrapFailoverTest {
 
                 cluster.stop(leader);
 
-                assertThat(describing.admin().describeTopic("orders").partitions()).hasSize(1);
+                assertThat(
+                                describing
+                                        .admin()
+                                        .describeTopic("orders")
+                                        .getTopic()
+                                        .getPartitionsList())
+                        .hasSize(1);
                 assertThat(producer.send(RECORD)).succeedsWithin(TIMEOUT);
                 assertThat(reader.poll(TIMEOUT)).hasSize(1);
             }

@@ -12,6 +12,7 @@ import dev.weir.broker.controller.ObserverMetadataReplica;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.net.StatusCodes;
 import dev.weir.client.Acks;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerConfig;
@@ -195,7 +196,12 @@ class WrongClusterTest {
             assertThat(reader.poll(TIMEOUT)).map(WrongClusterTest::text).containsExactly("right");
             assertThat(poll(consumer)).map(WrongClusterTest::text).containsExactly("right");
             consumer.commitSync();
-            assertThat(client.admin().describeTopic(topic).partitions().getFirst().highWatermark())
+            assertThat(
+                            AdminResults.highWatermark(
+                                    client.admin()
+                                            .describeTopic(topic)
+                                            .getTopic()
+                                            .getPartitions(0)))
                     .hasValue(1);
         }
     }

@@ -16,9 +16,13 @@ import com.google.protobuf.ByteString;
 
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.CommitOffsetsRequest;
+import dev.weir.api.v1.ConfigEntry;
+import dev.weir.api.v1.ConfigSource;
+import dev.weir.api.v1.GroupListing;
 import dev.weir.api.v1.ListTopicsRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
 import dev.weir.api.v1.ProduceServiceGrpc;
+import dev.weir.api.v1.TopicListing;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.config.HostPort;
@@ -35,14 +39,11 @@ import dev.weir.cli.migrate.KafkaMigration;
 import dev.weir.cli.migrate.SourceClientConfig;
 import dev.weir.client.AlterMode;
 import dev.weir.client.ConfigResource;
-import dev.weir.client.ConfigValue;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ConsumerConfig;
-import dev.weir.client.GroupListing;
 import dev.weir.client.NewTopic;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicChange;
-import dev.weir.client.TopicListing;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.client.net.ClusterIdHeader;
@@ -153,9 +154,9 @@ class BackupCommandTest {
     }
 
     private static Map<String, String> overrides(WeirClient client, String topic) {
-        return client.admin().describeTopic(topic).configs().stream()
-                .filter(each -> each.source().equals("topic"))
-                .collect(Collectors.toMap(ConfigValue::name, ConfigValue::value));
+        return client.admin().describeTopic(topic).getTopic().getConfigsList().stream()
+                .filter(each -> each.getSource() == ConfigSource.CONFIG_SOURCE_TOPIC)
+                .collect(Collectors.toMap(ConfigEntry::getName, ConfigEntry::getValue));
     }
 
     private static Map<TopicPartition, CommittedOffset> committed(WeirClient client, String group) {
@@ -163,12 +164,7 @@ class BackupCommandTest {
     }
 
     private static long endOffset(WeirClient client, String topic) {
-        return client.admin()
-                .describeTopic(topic)
-                .partitions()
-                .getFirst()
-                .highWatermark()
-                .orElse(0);
+        return client.admin().describeTopic(topic).getTopic().getPartitions(0).getHighWatermark();
     }
 
     private static void assertRestored(String topic) {
@@ -177,11 +173,11 @@ class BackupCommandTest {
     }
 
     private static void assertRefused(Supplier<CliRunResult> command, String... texts) {
-        var before = target.admin().listTopics(false);
+        var before = target.admin().listTopics(false).getTopicsList();
         var result = command.get();
         assertThat(result.exitCode()).as(result.out()).isEqualTo(1);
         assertThat(result.err()).hasLineCount(1).startsWith("error: ").contains(texts);
-        assertThat(target.admin().listTopics(false)).isEqualTo(before);
+        assertThat(target.admin().listTopics(false).getTopicsList()).isEqualTo(before);
     }
 
     private List<Path> segments() throws IOException {
@@ -211,8 +207,8 @@ class BackupCommandTest {
                 .containsPattern("seven +7 +1 +100 ")
                 .contains("the backup is intact");
         assertThat(restore("--dry-run").succeeded()).containsPattern("seven +7 +1 +100 .* create");
-        assertThat(target.admin().listTopics(false))
-                .extracting(TopicListing::name)
+        assertThat(target.admin().listTopics(false).getTopicsList())
+                .extracting(TopicListing::getName)
                 .doesNotContain("seven");
         assertThat(restore("").succeeded())
                 .contains("restore complete (topics: 1, groups: 2, records: 100)");
@@ -221,8 +217,11 @@ class BackupCommandTest {
         assertThat(committed(target, "half"))
                 .isEqualTo(Map.of(first, new CommittedOffset(50, "nöte")));
         assertThat(committed(target, "ahead").get(first).offset()).isEqualTo(100);
-        assertThat(target.admin().describeConfigs(new ConfigResource.Group("half")))
-                .anyMatch(each -> each.value().equals("9000"));
+        assertThat(
+                        target.admin()
+                                .describeConfigs(new ConfigResource.Group("half"))
+                                .getConfigsList())
+                .anyMatch(each -> each.getValue().equals("9000"));
         try (var consumer = target.consumer(ConsumerConfig.of("half", "seven"))) {
             var offsets = new ArrayList<Long>();
             await().until(
@@ -305,19 +304,19 @@ class BackupCommandTest {
     @Test
     void restoredClusterKeepsItsIdAndIsRefusedAsSourceOfSameDirectory() {
         topic("identity", 1, Map.of());
-        var targetId = target.admin().serverInfo().clusterId();
+        var targetId = target.admin().serverInfo().getClusterId();
         create("--topic identity").succeeded();
         restore("").succeeded();
 
-        assertThat(target.admin().serverInfo().clusterId())
+        assertThat(target.admin().serverInfo().getClusterId())
                 .isEqualTo(targetId)
-                .isNotEqualTo(source.admin().serverInfo().clusterId());
+                .isNotEqualTo(source.admin().serverInfo().getClusterId());
         assertRefused(
                 () -> CliRunResult.of("backup create " + backup + " --bootstrap " + to),
                 "holds a backup of cluster",
                 "but this is cluster " + targetId);
         var headers = new Metadata();
-        headers.put(ClusterIdHeader.KEY, source.admin().serverInfo().clusterId());
+        headers.put(ClusterIdHeader.KEY, source.admin().serverInfo().getClusterId());
         var oldClient =
                 MetadataServiceGrpc.newBlockingStub(targetNode.channel())
                         .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
@@ -456,7 +455,11 @@ class BackupCommandTest {
                         AlterMode.ALLOW_DELETION);
         await().until(
                         () ->
-                                source.admin().describeReplicas("shrunk").getFirst().sizeBytes()
+                                source.admin()
+                                                .describeReplicas("shrunk")
+                                                .getReplicasList()
+                                                .getFirst()
+                                                .getSizeBytes()
                                         < 2_500_000);
 
         var second = create("--topic shrunk --output json");
@@ -583,11 +586,11 @@ class BackupCommandTest {
         try (var _ = target.consumer(ConsumerConfig.of("active", "busy"))) {
             await().until(
                             () ->
-                                    target.admin().listGroups().stream()
+                                    target.admin().listGroups().getGroupsList().stream()
                                             .anyMatch(
                                                     each ->
-                                                            each.groupId().equals("active")
-                                                                    && each.memberCount() > 0));
+                                                            each.getGroup().equals("active")
+                                                                    && each.getMembers() > 0));
             assertRefused(() -> restore(""), "group active has 1 active member");
         }
         restore("").succeeded();
@@ -698,8 +701,8 @@ class BackupCommandTest {
         }
         assertThat(number(restore("--output json"), "writtenBytes")).isBetween(1L, 12_000_000L);
         assertRestored("killed");
-        assertThat(target.admin().listGroups())
-                .extracting(GroupListing::groupId)
+        assertThat(target.admin().listGroups().getGroupsList())
+                .extracting(GroupListing::getGroup)
                 .doesNotContain("weir-backup-restore");
     }
 

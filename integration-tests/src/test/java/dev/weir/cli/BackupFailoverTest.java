@@ -8,6 +8,7 @@ import static dev.weir.cli.KafkaTopicFixture.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
+import dev.weir.client.AdminResults;
 import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
 import dev.weir.client.NewTopic;
@@ -63,7 +64,11 @@ class BackupFailoverTest {
                             replicationFactor,
                             Map.of("min.insync.replicas", String.valueOf(replicationFactor - 1)));
             var replicas =
-                    client.admin().createTopic(topic, false).partitions().getFirst().replicas();
+                    client.admin()
+                            .createTopic(topic, false)
+                            .getTopic()
+                            .getPartitions(0)
+                            .getReplicasList();
             cluster.awaitMetadataSync();
             return replicas;
         }
@@ -114,7 +119,12 @@ class BackupFailoverTest {
             var result = CompletableFuture.supplyAsync(() -> CliRunResult.of(command + via(proxy)));
             proxy.held().get(1, TimeUnit.MINUTES);
             Supplier<List<Integer>> replicas =
-                    () -> client.admin().describeTopic("moving").partitions().getFirst().replicas();
+                    () ->
+                            client.admin()
+                                    .describeTopic("moving")
+                                    .getTopic()
+                                    .getPartitions(0)
+                                    .getReplicasList();
             var target = List.of(replicas.get().getFirst() % 3 + 1);
             client.admin()
                     .reassignments()
@@ -200,11 +210,8 @@ class BackupFailoverTest {
     private static boolean hasElected(String address, int node) {
         try (var client = WeirClient.connect(address)) {
             client.admin().electLeaders("unclean", List.of(), true);
-            return client.admin()
-                    .describeTopic("unclean")
-                    .partitions()
-                    .getFirst()
-                    .leader()
+            return AdminResults.leader(
+                            client.admin().describeTopic("unclean").getTopic().getPartitions(0))
                     .equals(OptionalInt.of(node));
         } catch (ClientException _) {
             return false;

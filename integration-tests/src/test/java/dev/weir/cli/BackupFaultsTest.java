@@ -12,6 +12,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
+import dev.weir.client.AdminResults;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.TopicPartition;
@@ -66,7 +67,11 @@ class BackupFaultsTest {
         return with(
                 source,
                 client ->
-                        client.admin().createTopic(new NewTopic(name, 1, 1, configs), false).id());
+                        AdminResults.hex(
+                                client.admin()
+                                        .createTopic(new NewTopic(name, 1, 1, configs), false)
+                                        .getTopic()
+                                        .getId()));
     }
 
     private void fill(String topic, int count, int valueBytes) {
@@ -103,7 +108,10 @@ class BackupFaultsTest {
 
     private static long committed(TestNode node) {
         return with(
-                node, client -> client.admin().listGroupOffsets("job", List.of(INPUT)).get(INPUT));
+                node,
+                client ->
+                        AdminResults.offsets(client.admin().listGroupOffsets("job", List.of(INPUT)))
+                                .get(INPUT));
     }
 
     private static List<String> records(TestNode node, String topic) {

@@ -72,11 +72,11 @@ class ClusterShrinkTest {
     private static void assertInternalReplicas(ClusterOperator operator, Integer... nodes) {
         try (var client = WeirClient.connect(operator.cluster().bootstrap())) {
             for (var topic : List.of("__consumer_offsets", "__transaction_state")) {
-                assertThat(client.admin().describeTopic(topic).partitions())
+                assertThat(client.admin().describeTopic(topic).getTopic().getPartitionsList())
                         .isNotEmpty()
                         .allSatisfy(
                                 partition ->
-                                        assertThat(partition.replicas())
+                                        assertThat(partition.getReplicasList())
                                                 .containsExactlyInAnyOrder(nodes));
             }
         }

@@ -9,7 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 
+import dev.weir.api.v1.PartitionDescription;
 import dev.weir.broker.TestCluster;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ConsumerConfig;
@@ -19,7 +21,6 @@ import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.log.checkpoint.LogDirectoryIdentity;
@@ -91,7 +92,7 @@ class DamagedReplicaTest {
         operator.loseDisk(2);
         Files.move(oldVolume, operator.dataDir(2));
         cluster.start(2);
-        await().until(() -> state().isr().size() == 2);
+        await().until(() -> state().getIsrCount() == 2);
         run("cluster reassign t --partition 0 --to 2 --wait");
 
         assertThat(keys()).containsOnly("keep", "other");
@@ -110,13 +111,13 @@ class DamagedReplicaTest {
         var value = new byte[100_000];
         new Random(1).nextBytes(value);
         IntStream.range(0, 35).forEach(_ -> send("key", value));
-        var nodes = state().replicas().stream().mapToInt(id -> id).toArray();
+        var nodes = state().getReplicasList().stream().mapToInt(id -> id).toArray();
         cluster.stop(nodes);
         for (int node : nodes) {
             flipBit(segments(node).get(1), 550_000);
         }
         cluster.start(nodes);
-        await().until(() -> state().isr().size() == nodes.length);
+        await().until(() -> state().getIsrCount() == nodes.length);
 
         run("cluster reassign t --partition 0 --to " + target);
         awaitOutput("cluster reassignments", "a repair of corrupt records");
@@ -127,7 +128,7 @@ class DamagedReplicaTest {
                                 "has corrupt records that cannot be copied"))
                 .doesNotContain("cannot reach");
         awaitOutput("topic salvage t", "lost: offsets 15 to 15");
-        assertThat(state().leader()).as("after a preview").isPresent();
+        assertThat(AdminResults.leader(state())).as("after a preview").isPresent();
 
         assertThat(run("topic salvage t --execute"))
                 .contains("was salvaged", "lost: offsets 15 to 15");
@@ -150,14 +151,14 @@ class DamagedReplicaTest {
         cluster.stop(2);
         operator.set(2, "log.scrub.bytes.per.second", "0");
         cluster.start(2);
-        await().until(() -> state().isr().size() == 2);
+        await().until(() -> state().getIsrCount() == 2);
         for (var segment : segments(2)) {
             flipBit(segment, 250_000);
         }
 
         run("cluster reassign t --partition 0 --to 2 --wait");
 
-        assertThat(state().replicas()).containsExactly(2);
+        assertThat(state().getReplicasList()).containsExactly(2);
         assertThat(keys()).hasSize(35);
         awaitOutput("quarantine list --all --output json", "\"entries\":[]");
     }
@@ -205,7 +206,7 @@ class DamagedReplicaTest {
 
         cluster.start(1);
         awaitOutput("topic salvage t", "lost: offsets 1 to 1");
-        assertThat(state().leader()).isEmpty();
+        assertThat(AdminResults.leader(state())).isEmpty();
 
         run("topic salvage t --execute");
         assertThat(send("key", new byte[1])).isEqualTo(2 + SalvagePlan.END_MARGIN);
@@ -221,7 +222,7 @@ class DamagedReplicaTest {
 
         cluster.start(1);
         awaitOutput("topic salvage t", "lost: offsets 1 to 1");
-        assertThat(state().leader()).isEmpty();
+        assertThat(AdminResults.leader(state())).isEmpty();
 
         run("topic salvage t --execute");
         awaitOutput("cluster health", "POSSIBLE_DATA_LOSS");
@@ -342,9 +343,9 @@ class DamagedReplicaTest {
         return keys;
     }
 
-    private TopicDescription.Partition state() {
+    private PartitionDescription state() {
         try (var client = WeirClient.connect(cluster.bootstrap())) {
-            return client.admin().describeTopic("t").partitions().getFirst();
+            return client.admin().describeTopic("t").getTopic().getPartitions(0);
         }
     }
 

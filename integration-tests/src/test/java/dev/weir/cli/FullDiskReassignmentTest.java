@@ -11,11 +11,11 @@ import com.google.protobuf.ByteString;
 import dev.weir.api.v1.Acks;
 import dev.weir.api.v1.AppendRequest;
 import dev.weir.api.v1.NewRecord;
+import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.RecordSet;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestCluster;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 import dev.weir.log.sim.SimulatedDisk;
 
@@ -68,8 +68,8 @@ class FullDiskReassignmentTest {
                                             + " complete copy on node 3"));
             run("cluster reassign orders --partition 0 --to 4,3,2 --wait").succeeded();
 
-            assertThat(partition(client).replicas()).containsExactly(4, 3, 2);
-            assertThat(partition(client).isr()).containsExactly(4);
+            assertThat(partition(client).getReplicasList()).containsExactly(4, 3, 2);
+            assertThat(partition(client).getIsrList()).containsExactly(4);
         }
     }
 
@@ -79,16 +79,16 @@ class FullDiskReassignmentTest {
             int id = i + 1;
             // A leader that starts alone rejects writes at first.
             await("the leader has a record that the full replicas lack")
-                    .until(() -> append(partition(client).isr().getFirst()) == Status.Code.OK);
+                    .until(() -> append(partition(client).getIsr(0)) == Status.Code.OK);
             disks.get(i).limitTo(0);
             repeatUntil(
                     "the disk of node " + id + " counts as full",
                     Duration.ofSeconds(30),
                     () ->
                             id < disks.size()
-                                    ? !partition(client).isr().contains(id)
+                                    ? !partition(client).getIsrList().contains(id)
                                     : isRejectedAsFull(id),
-                    () -> isRejectedAsFull(partition(client).isr().getFirst()));
+                    () -> isRejectedAsFull(partition(client).getIsr(0)));
         }
     }
 
@@ -112,8 +112,8 @@ class FullDiskReassignmentTest {
         }
     }
 
-    private static TopicDescription.Partition partition(WeirClient client) {
-        return client.admin().describeTopic("orders").partitions().getFirst();
+    private static PartitionDescription partition(WeirClient client) {
+        return client.admin().describeTopic("orders").getTopic().getPartitions(0);
     }
 
     private String bootstrap() {

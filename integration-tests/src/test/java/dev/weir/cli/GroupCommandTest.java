@@ -12,9 +12,9 @@ import com.google.gson.JsonParser;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.client.Admin;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConsumerConfig;
-import dev.weir.client.GroupDescription;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -249,12 +249,12 @@ class GroupCommandTest {
     }
 
     private static Map<TopicPartition, Long> committed(String group) {
-        return admin.describeGroup(group).partitions().stream()
-                .filter(partition -> partition.committedOffset().isPresent())
+        return admin.describeGroup(group).getPartitionsList().stream()
+                .filter(partition -> partition.hasCommittedOffset())
                 .collect(
                         Collectors.toMap(
-                                GroupDescription.Partition::partition,
-                                partition -> partition.committedOffset().getAsLong()));
+                                AdminResults::topicPartition,
+                                partition -> AdminResults.committedOffset(partition).getAsLong()));
     }
 
     private static TopicPartition at(String topic, int partition) {

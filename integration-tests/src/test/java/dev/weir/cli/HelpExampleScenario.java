@@ -4,6 +4,7 @@ package dev.weir.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.WeirClient;
@@ -337,7 +338,8 @@ final class HelpExampleScenario implements AutoCloseable {
     private Path firstLog(String topic, int nodeId) throws IOException {
         try (var client = WeirClient.connect(cluster().bootstrap());
                 var paths = Files.list(operator.dataDir(nodeId))) {
-            var name = client.admin().describeTopic(topic).id() + "0";
+            var name =
+                    AdminResults.hex(client.admin().describeTopic(topic).getTopic().getId()) + "0";
             return paths.filter(path -> path.getFileName().toString().replace("-", "").equals(name))
                     .findAny()
                     .orElseThrow();

@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.weir.api.v1.PartitionDescription;
 import dev.weir.broker.TestCluster;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.log.journal.JournalConfig;
@@ -61,7 +61,7 @@ class IncompleteReplicasTest {
         try (var client = WeirClient.connect(cluster.bootstrap())) {
             client.admin().createTopic(new NewTopic(TOPIC, 1, 3, Map.of()), false);
         }
-        await().until(() -> state().isr().size() == 3);
+        await().until(() -> state().getIsrCount() == 3);
         IntStream.range(0, 5).forEach(i -> send("record " + i));
     }
 
@@ -104,7 +104,7 @@ class IncompleteReplicasTest {
         }
 
         cluster.start(1);
-        await().until(() -> state().isr().equals(List.of(1)));
+        await().until(() -> state().getIsrList().equals(List.of(1)));
         cluster.start(2);
 
         assertAllRecordsAreReadable();
@@ -118,12 +118,12 @@ class IncompleteReplicasTest {
         corruptLastRecord(2, lastSegment(2));
         cluster.start(1);
         cluster.start(2);
-        await().until(() -> state().isr().equals(List.of(1, 2)));
+        await().until(() -> state().getIsrList().equals(List.of(1, 2)));
         send("a record at the same offset");
 
         cluster.start(3);
 
-        await().until(() -> state().isr().size() == 3);
+        await().until(() -> state().getIsrCount() == 3);
         var listing = run("quarantine list");
         assertThat(listing.succeeded()).hasLineCount(1);
         assertThat(listing.err()).contains("1 log(s)", "--all");
@@ -256,7 +256,7 @@ class IncompleteReplicasTest {
     }
 
     private void assertAllRecordsAreReadable() {
-        await().until(() -> state().isr().equals(runningReplicas()));
+        await().until(() -> state().getIsrList().equals(runningReplicas()));
         send("a record after the recovery");
         var values = new ArrayList<String>();
         try (var client = WeirClient.connect(cluster.bootstrap());
@@ -278,12 +278,12 @@ class IncompleteReplicasTest {
     }
 
     private List<Integer> runningReplicas() {
-        return state().replicas().stream().filter(cluster.runningIds()::contains).toList();
+        return state().getReplicasList().stream().filter(cluster.runningIds()::contains).toList();
     }
 
-    private TopicDescription.Partition state() {
+    private PartitionDescription state() {
         try (var client = WeirClient.connect(cluster.bootstrap())) {
-            return client.admin().describeTopic(TOPIC).partitions().getFirst();
+            return client.admin().describeTopic(TOPIC).getTopic().getPartitions(0);
         }
     }
 }

@@ -5,13 +5,14 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.PartitionDescription;
 import dev.weir.broker.TestCluster;
+import dev.weir.client.AdminResults;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.log.salvage.SalvagePlan;
@@ -84,12 +85,12 @@ class MissingSegmentsTest {
 
         await().until(
                         () ->
-                                state("refilled").isr().size() == 3
+                                state("refilled").getIsrCount() == 3
                                         && read("refilled").equals(offsets(0, 0)));
         for (var topic : topics.subList(1, topics.size())) {
             await().until(
                             () ->
-                                    state(topic).leader().isEmpty()
+                                    !state(topic).hasLeader()
                                             && weir("topic", "salvage", topic)
                                                     .contains("can be salvaged"));
         }
@@ -99,7 +100,7 @@ class MissingSegmentsTest {
                 .contains("SALVAGE_REQUIRED");
         assertThat(weir("topic", "salvage", "middle", "--output", "json").replace(" ", ""))
                 .contains("\"lost\":[{\"startOffset\":10,\"endOffset\":20}]");
-        assertThat(state("middle").leader()).as("after a preview").isEmpty();
+        assertThat(AdminResults.leader(state("middle"))).as("after a preview").isEmpty();
 
         assertSalvaged("combined", "no record is lost", offsets(0, 0), RECORDS);
         assertSalvaged("oldest", "lost: offsets 0 to 9", offsets(0, 10), RECORDS);
@@ -115,8 +116,8 @@ class MissingSegmentsTest {
 
     private void assertSalvaged(String topic, String report, List<Long> intact, long nextOffset) {
         assertThat(weir("topic", "salvage", topic, "--execute")).contains("was salvaged", report);
-        await().until(() -> state(topic).isr().size() == 3);
-        await().until(() -> state(topic).highWatermark().orElse(0) == nextOffset);
+        await().until(() -> state(topic).getIsrCount() == 3);
+        await().until(() -> state(topic).getHighWatermark() == nextOffset);
         assertThat(read(topic)).isEqualTo(intact);
         send(topic, 1);
         var expected = Stream.concat(intact.stream(), Stream.of(nextOffset)).toList();
@@ -129,8 +130,8 @@ class MissingSegmentsTest {
         var single = fill("single", 1);
         var everywhere = fill("everywhere", 3);
         var truncated = fill("truncated", 3);
-        int singleNode = state("single").replicas().getFirst();
-        int victim = state("truncated").leader().orElseThrow();
+        int singleNode = state("single").getReplicas(0);
+        int victim = AdminResults.leader(state("truncated")).orElseThrow();
         var deleted = new ArrayList<>(segments(singleNode, single));
         for (int node = 1; node <= 3; node++) {
             deleted.addAll(segments(node, everywhere));
@@ -146,7 +147,7 @@ class MissingSegmentsTest {
         await().until(() -> emptied.toFile().length() > 1_000_000);
         for (var topic : List.of("single", "everywhere", "truncated")) {
             send(topic, 1);
-            await().until(() -> state(topic).isr().size() == state(topic).replicas().size());
+            await().until(() -> state(topic).getIsrCount() == state(topic).getReplicasCount());
             assertThat(read(topic))
                     .containsExactlyElementsOf(LongStream.rangeClosed(0, RECORDS).boxed().toList());
         }
@@ -157,19 +158,24 @@ class MissingSegmentsTest {
     /// @return the name of the partition's directory
     private Path fill(String topic, int replicas) {
         var id =
-                client.admin()
-                        .createTopic(
-                                new NewTopic(
-                                        topic, 1, replicas, Map.of("segment.bytes", "1048576")),
-                                false)
-                        .id();
+                AdminResults.hex(
+                        client.admin()
+                                .createTopic(
+                                        new NewTopic(
+                                                topic,
+                                                1,
+                                                replicas,
+                                                Map.of("segment.bytes", "1048576")),
+                                        false)
+                                .getTopic()
+                                .getId());
         cluster.awaitMetadataSync();
         send(topic, RECORDS);
         var name =
                 Path.of(
                         id.replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5")
                                 + "-0");
-        await().until(() -> state(topic).isr().size() == replicas);
+        await().until(() -> state(topic).getIsrCount() == replicas);
         return name;
     }
 
@@ -241,8 +247,8 @@ class MissingSegmentsTest {
         }
     }
 
-    private TopicDescription.Partition state(String topic) {
-        return client.admin().describeTopic(topic).partitions().getFirst();
+    private PartitionDescription state(String topic) {
+        return client.admin().describeTopic(topic).getTopic().getPartitions(0);
     }
 
     private String bootstrap() {

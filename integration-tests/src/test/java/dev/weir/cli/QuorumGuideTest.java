@@ -77,7 +77,11 @@ class QuorumGuideTest {
                         "step 2 of 2: add node 3; voters 1,2,3",
                         "dry run: the voters are still 1");
         try (var client = WeirClient.connect(cluster.bootstrap())) {
-            assertThat(client.admin().alterVotersByOneStep(List.of(1, 2, 3)).completedSteps())
+            assertThat(
+                            client.admin()
+                                    .alterVotersByOneStep(List.of(1, 2, 3))
+                                    .getChange()
+                                    .getCompletedSteps())
                     .isOne();
         }
         assertThat(operator.run("cluster voters 3,2,1").succeeded().lines())
@@ -116,9 +120,10 @@ class QuorumGuideTest {
                                                     client
                                                             .admin()
                                                             .describeTopic(topic)
-                                                            .partitions()
+                                                            .getTopic()
+                                                            .getPartitionsList()
                                                             .stream())
-                                    .allMatch(partition -> partition.isr().size() == 3));
+                                    .allMatch(partition -> partition.getIsrCount() == 3));
         }
     }
 
@@ -242,9 +247,10 @@ class QuorumGuideTest {
         var values = new ArrayList<String>();
         try (var client = WeirClient.connect(cluster.bootstrap());
                 var reader = client.reader(ReaderConfig.DEFAULT)) {
-            for (var partition : client.admin().describeTopic("orders").partitions()) {
+            for (var partition :
+                    client.admin().describeTopic("orders").getTopic().getPartitionsList()) {
                 reader.assign(
-                        new TopicPartition("orders", partition.partition()),
+                        new TopicPartition("orders", partition.getPartition()),
                         StartPosition.EARLIEST);
             }
             var fetched = reader.poll(Duration.ofSeconds(30));

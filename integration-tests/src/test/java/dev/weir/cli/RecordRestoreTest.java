@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
@@ -128,11 +129,8 @@ class RecordRestoreTest {
 
     private static List<Integer> sizes(String topic) {
         long end =
-                client.admin()
-                        .describeTopic(topic)
-                        .partitions()
-                        .getFirst()
-                        .highWatermark()
+                AdminResults.highWatermark(
+                                client.admin().describeTopic(topic).getTopic().getPartitions(0))
                         .orElseThrow();
         var sizes = new ArrayList<Integer>();
         try (var reader = client.reader(ReaderConfig.DEFAULT)) {
@@ -160,7 +158,7 @@ class RecordRestoreTest {
     }
 
     private static Path partitionDirectory(String topic) throws IOException {
-        var name = client.admin().describeTopic(topic).id() + "0";
+        var name = AdminResults.hex(client.admin().describeTopic(topic).getTopic().getId()) + "0";
         try (var paths = Files.walk(directory, 2)) {
             return paths.filter(path -> path.getFileName().toString().replace("-", "").equals(name))
                     .findFirst()

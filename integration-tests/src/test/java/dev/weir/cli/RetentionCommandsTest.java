@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.DeletionEstimate;
 import dev.weir.broker.TestCluster;
+import dev.weir.client.AdminResults;
 import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
@@ -233,7 +234,7 @@ class RetentionCommandsTest {
     private static DeletionEstimate plan(String topic, Map<String, String> configs) {
         return client.admin()
                 .alterTopic(topic, new TopicChange(0, configs, List.of()), AlterMode.VALIDATE_ONLY)
-                .deletionPlan()
+                .getDeletionPlan()
                 .getTotal();
     }
 
@@ -265,11 +266,11 @@ class RetentionCommandsTest {
     }
 
     private static long storedRecords(String topic) {
-        return client.admin().describeTopic(topic).partitions().stream()
+        return client.admin().describeTopic(topic).getTopic().getPartitionsList().stream()
                 .mapToLong(
                         log ->
-                                log.highWatermark().orElse(Integer.MAX_VALUE)
-                                        - log.logStartOffset().orElse(0))
+                                AdminResults.highWatermark(log).orElse(Integer.MAX_VALUE)
+                                        - log.getLogStartOffset())
                 .sum();
     }
 

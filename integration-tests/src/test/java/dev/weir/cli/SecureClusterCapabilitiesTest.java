@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.weir.api.v1.FetchServiceGrpc;
+import dev.weir.api.v1.PartitionDescription;
 import dev.weir.api.v1.ReadRequest;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestCluster;
@@ -19,7 +20,6 @@ import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -226,11 +226,11 @@ class SecureClusterCapabilitiesTest {
     void reassignmentMovesPartitionWithItsRecords() {
         createTopic("reassigned", 1);
         produce(admin, "reassigned", "a", "b");
-        int target = partitionOf("reassigned").replicas().getFirst() % 3 + 1;
+        int target = partitionOf("reassigned").getReplicas(0) % 3 + 1;
 
         change("cluster reassign reassigned --partition 0 --wait --to " + target);
 
-        assertThat(partitionOf("reassigned").replicas()).containsExactly(target);
+        assertThat(partitionOf("reassigned").getReplicasList()).containsExactly(target);
         assertThat(read("reassigned", 2)).containsExactly("a", "b");
     }
 
@@ -289,8 +289,8 @@ class SecureClusterCapabilitiesTest {
         cluster.awaitMetadataSync();
     }
 
-    private static TopicDescription.Partition partitionOf(String topic) {
-        return admin.admin().describeTopic(topic).partitions().getFirst();
+    private static PartitionDescription partitionOf(String topic) {
+        return admin.admin().describeTopic(topic).getTopic().getPartitions(0);
     }
 
     private static void produce(WeirClient client, String topic, String... values) {

@@ -13,6 +13,7 @@ import dev.weir.broker.config.BrokerConfigKey;
 import dev.weir.broker.config.Listener;
 import dev.weir.broker.problem.core.HealthCode;
 import dev.weir.broker.security.Principal;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ConsumerRecord;
@@ -209,9 +210,11 @@ class SecureClusterTest {
             for (int i = 0; i < 8; i++) {
                 producer.send(ProducerRecord.of("repaired", null, value)).join();
             }
-            var topic = client.admin().describeTopic("repaired");
-            node = topic.partitions().getFirst().isr().getLast();
-            var id = topic.id().replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5");
+            var topic = client.admin().describeTopic("repaired").getTopic();
+            node = topic.getPartitions(0).getIsrList().getLast();
+            var id =
+                    AdminResults.hex(topic.getId())
+                            .replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5");
             segment = cluster.config(node).dataDir().resolve(id + "-0/00000000000000000000.log");
         }
         int position = 10_000;

@@ -14,6 +14,7 @@ import dev.weir.cli.copy.GroupOffsets;
 import dev.weir.cli.migrate.GroupOffsetCopier;
 import dev.weir.cli.migrate.KafkaMigration;
 import dev.weir.cli.migrate.SourceClientConfig;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerRecord;
@@ -152,12 +153,17 @@ class TransactionToolsTest {
                 "deleted",
                 () -> {
                     var beyond =
-                            source.admin().deleteRecords(Map.of(partition, StartPosition.at(5)));
-                    var all = source.admin().deleteRecords(Map.of(partition, StartPosition.LATEST));
+                            source.admin()
+                                    .deleteRecords(Map.of(partition, StartPosition.at(5)))
+                                    .getPartitionsList();
+                    var all =
+                            source.admin()
+                                    .deleteRecords(Map.of(partition, StartPosition.LATEST))
+                                    .getPartitionsList();
 
-                    assertThat(beyond.getFirst().failure())
+                    assertThat(AdminResults.failure(beyond.getFirst()))
                             .hasMessageContaining("a transaction is open at offset 4");
-                    assertThat(all.getFirst().logStartOffset()).isEqualTo(4);
+                    assertThat(all.getFirst().getLogStartOffset()).isEqualTo(4);
                 });
     }
 
@@ -165,7 +171,7 @@ class TransactionToolsTest {
     void logRestoreSkipsAbortedAndOpenTransactionsAndDumpNamesMarkers() {
         topicWithBothOutcomes("orphan");
         target.admin().createTopic(NewTopic.of("orphan", 1), false);
-        var id = source.admin().describeTopic("orphan").id();
+        var id = AdminResults.hex(source.admin().describeTopic("orphan").getTopic().getId());
         var directory = partitionDirectory(id);
 
         whileOpen(
@@ -185,7 +191,9 @@ class TransactionToolsTest {
     @Test
     void quarantineExportLeavesOutMarkersAndMarksUncommittedRecords() throws IOException {
         topicWithBothOutcomes("aside");
-        var directory = partitionDirectory(source.admin().describeTopic("aside").id());
+        var directory =
+                partitionDirectory(
+                        AdminResults.hex(source.admin().describeTopic("aside").getTopic().getId()));
         var entry = Files.createDirectory(Path.of(directory + ".1.truncated"));
         var segment = "00000000000000000000.log";
         Files.copy(directory.resolve(segment), entry.resolve(segment));

@@ -11,6 +11,7 @@ import dev.weir.api.v1.ElectLeadersRequest;
 import dev.weir.api.v1.ElectionType;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.config.Listener;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ConsumerRecord;
@@ -161,13 +162,19 @@ class UncleanElectionTest {
                         .isEqualTo(stored);
                 assertThat(firstOffsetOfKafkaConsumer(config, each.getKey(), partition))
                         .isEqualTo(each.getValue());
-                assertThat(client.admin().listGroupOffsets(each.getKey(), Set.of()).values())
+                assertThat(
+                                AdminResults.offsets(
+                                                client.admin()
+                                                        .listGroupOffsets(each.getKey(), Set.of()))
+                                        .values())
                         .containsExactly(each.getValue());
-                var described = client.admin().describeGroup(each.getKey()).partitions().getFirst();
-                assertThat(described.committedOffset()).hasValue(each.getValue());
+                var described = client.admin().describeGroup(each.getKey()).getPartitions(0);
+                assertThat(AdminResults.committedOffset(described)).hasValue(each.getValue());
             }
             consume("ahead", 1);
-            assertThat(client.admin().listGroupOffsets("ahead", Set.of()).values())
+            assertThat(
+                            AdminResults.offsets(client.admin().listGroupOffsets("ahead", Set.of()))
+                                    .values())
                     .containsExactly(4L);
         }
         assertThat(explain()).contains("reset the consumer groups");
@@ -245,7 +252,10 @@ class UncleanElectionTest {
             cluster.start(2);
             assertThat(poll(consumer::poll, 1)).containsExactly(3L);
             consumer.commitSync();
-            assertThat(direct.admin().listGroupOffsets("running", Set.of()).values())
+            assertThat(
+                            AdminResults.offsets(
+                                            direct.admin().listGroupOffsets("running", Set.of()))
+                                    .values())
                     .containsExactly(4L);
         }
     }
@@ -272,7 +282,9 @@ class UncleanElectionTest {
             produce(4);
 
             late.commitSync(Map.of(partition, 5L));
-            assertThat(client.admin().listGroupOffsets("late", Set.of()).values())
+            assertThat(
+                            AdminResults.offsets(client.admin().listGroupOffsets("late", Set.of()))
+                                    .values())
                     .containsExactly(3L);
             rewound.seek(partition, StartPosition.at(5));
             assertThat(poll(rewound::poll, 1)).containsExactly(3L);

@@ -5,6 +5,7 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.client.AdminResults;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.Reader;
@@ -68,7 +69,12 @@ final class BankHarness {
             try (var client = cluster.connect()) {
                 cluster.createTopic(client, Transfer.INPUT_TOPIC, PARTITIONS);
                 cluster.createTopic(client, Transfer.LEDGER_TOPIC, PARTITIONS);
-                ledgerId = client.admin().describeTopic(Transfer.LEDGER_TOPIC).id();
+                ledgerId =
+                        AdminResults.hex(
+                                client.admin()
+                                        .describeTopic(Transfer.LEDGER_TOPIC)
+                                        .getTopic()
+                                        .getId());
                 transfers = new BankHarness(cluster, client).runWorkers(directory, worker);
             }
             cluster.terminateAll();

@@ -6,6 +6,7 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.HealthStatus;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.NewTopic;
@@ -122,9 +123,16 @@ final class ChaosHarness implements AutoCloseable {
                 "the topic exists",
                 () -> {
                     try {
-                        id[0] = client.admin().describeTopic(TOPIC).id();
+                        id[0] =
+                                AdminResults.hex(
+                                        client.admin().describeTopic(TOPIC).getTopic().getId());
                     } catch (ClientException.Rejected _) {
-                        id[0] = client.admin().createTopic(topic, false).id();
+                        id[0] =
+                                AdminResults.hex(
+                                        client.admin()
+                                                .createTopic(topic, false)
+                                                .getTopic()
+                                                .getId());
                     }
                     return true;
                 });

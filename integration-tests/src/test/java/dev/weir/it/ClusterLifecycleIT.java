@@ -6,6 +6,8 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.BrokerDescription;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ProducerRecord;
@@ -121,9 +123,10 @@ class ClusterLifecycleIT {
     }
 
     private static List<String> reportedVersions(WeirClient client) {
-        return client.admin().describeCluster(true).brokers().stream()
-                .flatMap(broker -> broker.info().stream())
-                .map(info -> info.version() + "+" + info.commit())
+        return client.admin().describeCluster(true).getBrokersList().stream()
+                .filter(BrokerDescription::hasInfo)
+                .map(BrokerDescription::getInfo)
+                .map(info -> info.getVersion() + "+" + info.getCommit())
                 .toList();
     }
 
@@ -188,8 +191,7 @@ class ClusterLifecycleIT {
                                 ProcessCluster.partitions(client, TOPIC).stream()
                                         .anyMatch(
                                                 partition ->
-                                                        partition
-                                                                .leader()
+                                                        AdminResults.leader(partition)
                                                                 .equals(OptionalInt.of(4))));
     }
 
@@ -202,8 +204,8 @@ class ClusterLifecycleIT {
         awaitCluster("node 1 is unregistered")
                 .until(
                         () ->
-                                client.admin().describeCluster().brokers().stream()
-                                        .noneMatch(broker -> broker.nodeId() == 1));
+                                client.admin().describeCluster().getBrokersList().stream()
+                                        .noneMatch(broker -> broker.getNodeId() == 1));
         cluster.run("cluster", "health", "--wait").assertSucceeded();
     }
 
@@ -229,7 +231,7 @@ class ClusterLifecycleIT {
 
     private static long replicasOn(int nodeId, WeirClient client) {
         return ProcessCluster.partitions(client, TOPIC).stream()
-                .filter(partition -> partition.replicas().contains(nodeId))
+                .filter(partition -> partition.getReplicasList().contains(nodeId))
                 .count();
     }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 
+import dev.weir.client.AdminResults;
 import dev.weir.client.Consumer;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ProducerConfig;
@@ -302,11 +303,14 @@ class ConsoleIT {
         awaitCluster("the committed offset is 0")
                 .until(
                         () ->
-                                client.admin().describeGroup("idle").partitions().stream()
+                                client.admin().describeGroup("idle").getPartitionsList().stream()
                                         .anyMatch(
                                                 each ->
-                                                        each.partition().equals(partition)
-                                                                && each.committedOffset().orElse(-1)
+                                                        AdminResults.topicPartition(each)
+                                                                        .equals(partition)
+                                                                && AdminResults.committedOffset(
+                                                                                        each)
+                                                                                .orElse(-1)
                                                                         == 0));
     }
 

@@ -5,6 +5,7 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.client.AdminResults;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.TopicPartition;
 
@@ -98,11 +99,14 @@ class ConsoleOfflinePartitionIT {
         awaitCluster("the offset is reset")
                 .until(
                         () ->
-                                client.admin().describeGroup("readers").partitions().stream()
+                                client.admin().describeGroup("readers").getPartitionsList().stream()
                                         .anyMatch(
                                                 each ->
-                                                        each.partition().equals(first)
-                                                                && each.committedOffset().orElse(-1)
+                                                        AdminResults.topicPartition(each)
+                                                                        .equals(first)
+                                                                && AdminResults.committedOffset(
+                                                                                        each)
+                                                                                .orElse(-1)
                                                                         == 0));
 
         page.show("topic?name=single&tab=records");

@@ -5,8 +5,8 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.PartitionDescription;
 import dev.weir.client.ProducerRecord;
-import dev.weir.client.TopicDescription;
 import dev.weir.metadata.record.FeatureLevelSet;
 
 import org.junit.jupiter.api.AfterAll;
@@ -64,7 +64,7 @@ class ConsoleReassignmentsIT {
 
     private static List<List<Integer>> replicas() {
         return ProcessCluster.partitions(console.client(), "orders").stream()
-                .map(TopicDescription.Partition::replicas)
+                .map(PartitionDescription::getReplicasList)
                 .toList();
     }
 

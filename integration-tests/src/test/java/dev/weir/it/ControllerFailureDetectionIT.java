@@ -3,6 +3,7 @@ package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
 
+import dev.weir.client.AdminResults;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 
@@ -72,7 +73,7 @@ class ControllerFailureDetectionIT {
     }
 
     private static boolean hasOtherController(WeirClient client, int oldController) {
-        return client.admin().describeCluster().controllerId().orElse(oldController)
+        return AdminResults.controllerId(client.admin().describeCluster()).orElse(oldController)
                 != oldController;
     }
 

@@ -6,13 +6,14 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import dev.weir.api.v1.PartitionDescription;
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.group.GroupCoordinator;
 import dev.weir.broker.kafka.RawKafkaClient;
 import dev.weir.broker.transaction.TransactionCoordinator;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.replica.core.ProducerIdentity;
@@ -346,7 +347,7 @@ class CoordinatorCapacityIT {
                                 .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                                 .untilAsserted(
                                         () -> assertThat(countCommittedIds()).isEqualTo(IDS)));
-        assertThat(client.admin().listGroups().size()).isEqualTo(GROUPS);
+        assertThat(client.admin().listGroups().getGroupsList().size()).isEqualTo(GROUPS);
     }
 
     private int countCommittedIds() {
@@ -398,13 +399,14 @@ class CoordinatorCapacityIT {
                         .atMost(WAIT_TIMEOUT)
                         .until(
                                 () -> ProcessCluster.partitions(client, route.topic()),
-                                all -> all.stream().allMatch(each -> each.leader().isPresent()));
+                                all -> all.stream().allMatch(each -> each.hasLeader()));
         var byLeader =
                 rounds(count, route).stream()
                         .collect(
                                 Collectors.groupingBy(
                                         round ->
-                                                partitions.get(route.partitionOf(round)).leader()));
+                                                AdminResults.leader(
+                                                        partitions.get(route.partitionOf(round)))));
         var progress = new Progress(count, System.nanoTime(), new AtomicInteger());
         try (var threads = Executors.newCachedThreadPool()) {
             var running = new ArrayList<CompletableFuture<?>>();
@@ -447,7 +449,7 @@ class CoordinatorCapacityIT {
         private final Map<Integer, List<RawKafkaClient>> connections = new HashMap<>();
 
         /// The partitions by topic name. They are looked up again after a failure.
-        private final Map<String, List<TopicDescription.Partition>> topics = new HashMap<>();
+        private final Map<String, List<PartitionDescription>> topics = new HashMap<>();
 
         void run(List<List<Integer>> rounds, List<Call<?>> calls, Progress progress) {
             try {
@@ -484,7 +486,7 @@ class CoordinatorCapacityIT {
                     topics.computeIfAbsent(
                             call.route().topic(),
                             topic -> ProcessCluster.partitions(client, topic));
-            var leader = partitions.get(call.route().partitionOf(indexes)).leader();
+            var leader = AdminResults.leader(partitions.get(call.route().partitionOf(indexes)));
             if (leader.isEmpty()) {
                 return;
             }

@@ -12,13 +12,14 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.EntityQuotas;
 import dev.weir.api.v1.TransactionState;
 import dev.weir.api.v1.UserDescription;
 import dev.weir.client.Admin;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
-import dev.weir.client.ConfigValue;
 import dev.weir.metadata.record.FeatureLevelSet;
 
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -97,7 +98,7 @@ class DataDirectoryIT {
 
             try (var client = node.connect()) {
                 var admin = client.admin();
-                assertThat(admin.describeCluster().featureLevel())
+                assertThat(admin.describeCluster().getFeatureLevel())
                         .isEqualTo(archive.featureLevel());
                 if (archive.featureLevel() >= FeatureLevelSet.CLIENT_ISOLATION_LEVEL) {
                     assertThat(admin.security().listBlockedUsers())
@@ -130,8 +131,8 @@ class DataDirectoryIT {
             assertThat(read(consumer, "outbox"))
                     .containsExactly("0 key=flushed", "1 key=" + JOURNALED_VALUE);
         }
-        assertThat(admin.describeConfigs(new ConfigResource.Topic("settings")))
-                .extracting(ConfigValue::name, ConfigValue::value)
+        assertThat(admin.describeConfigs(new ConfigResource.Topic("settings")).getConfigsList())
+                .extracting(ConfigEntry::getName, ConfigEntry::getValue)
                 .contains(tuple("cleanup.policy", "compact"), tuple("retention.ms", "-1"));
     }
 
@@ -147,10 +148,10 @@ class DataDirectoryIT {
             awaitState(admin, "committed", TransactionState.TRANSACTION_STATE_COMMITTED);
             awaitState(admin, "aborted", TransactionState.TRANSACTION_STATE_ABORTED);
             awaitState(admin, "open", TransactionState.TRANSACTION_STATE_OPEN);
-            assertThat(admin.describeTransaction("open").getTimeoutMs())
+            assertThat(admin.describeTransaction("open").getTransaction().getTimeoutMs())
                     .isEqualTo(DataDirectoryWriter.TRANSACTION_TIMEOUT_MS);
 
-            assertThat(admin.abortTransaction("open")).isPresent();
+            assertThat(admin.abortTransaction("open").hasProducer()).isTrue();
 
             await("the abort marker").until(() -> endOffset(consumer, "payments") == 6);
             assertThat(read(consumer, "payments")).containsExactly("0 key=committed");
@@ -159,14 +160,18 @@ class DataDirectoryIT {
 
     private static void awaitState(Admin admin, String id, TransactionState state) {
         await("the state of the transactional id " + id)
-                .until(() -> admin.describeTransaction(id).getState(), state::equals);
+                .until(
+                        () -> admin.describeTransaction(id).getTransaction().getState(),
+                        state::equals);
     }
 
     private static void assertGroups(Admin admin) {
         var orders = new dev.weir.client.TopicPartition("orders", 0);
-        assertThat(admin.listGroupOffsets("grpc", List.of())).containsOnly(entry(orders, 1L));
-        assertThat(admin.listGroupOffsets("classic", List.of())).containsOnly(entry(orders, 2L));
-        assertThat(admin.listGroupOffsets("transactional", List.of()))
+        assertThat(AdminResults.offsets(admin.listGroupOffsets("grpc", List.of())))
+                .containsOnly(entry(orders, 1L));
+        assertThat(AdminResults.offsets(admin.listGroupOffsets("classic", List.of())))
+                .containsOnly(entry(orders, 2L));
+        assertThat(AdminResults.offsets(admin.listGroupOffsets("transactional", List.of())))
                 .containsOnly(entry(orders, 3L));
     }
 
@@ -174,9 +179,10 @@ class DataDirectoryIT {
     private static void assertOverlappingOffsets(Admin admin) {
         for (var id : List.of("pool-1", "pool-3")) {
             awaitState(admin, id, TransactionState.TRANSACTION_STATE_OPEN);
-            assertThat(admin.abortTransaction(id)).isPresent();
+            assertThat(admin.abortTransaction(id).hasProducer()).isTrue();
         }
-        assertThat(admin.listGroupOffsets("pool", List.of()).values()).containsExactly(2L);
+        assertThat(AdminResults.offsets(admin.listGroupOffsets("pool", List.of())).values())
+                .containsExactly(2L);
     }
 
     /// The records of alice are in the snapshot, and those of bob are in the log after it.

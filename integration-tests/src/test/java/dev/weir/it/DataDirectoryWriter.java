@@ -92,7 +92,7 @@ final class DataDirectoryWriter {
         node.start();
         int featureLevel;
         try (var client = node.connect()) {
-            featureLevel = client.admin().describeCluster().featureLevel();
+            featureLevel = client.admin().describeCluster().getFeatureLevel();
             client.admin()
                     .alterConfigs(
                             new ConfigResource.Cluster(),

@@ -5,6 +5,7 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.client.AdminResults;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -139,9 +140,7 @@ class DiskCorruptionIT {
     private static List<SealedSegment> sealedSegments(ProcessCluster cluster, WeirClient client)
             throws IOException {
         var topic =
-                client.admin()
-                        .describeTopic("still")
-                        .id()
+                AdminResults.hex(client.admin().describeTopic("still").getTopic().getId())
                         .replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5");
         var all = new ArrayList<SealedSegment>();
         for (var node : cluster.nodes()) {

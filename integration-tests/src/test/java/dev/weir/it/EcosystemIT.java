@@ -201,8 +201,8 @@ class EcosystemIT {
                                 cluster.bootstrap(),
                                 String.valueOf(LINES)))
                 .contains(String.valueOf(LINES));
-        assertThat(client.admin().describeGroup("py").partitions())
+        assertThat(client.admin().describeGroup("py").getPartitionsList())
                 .isNotEmpty()
-                .allMatch(each -> each.committedOffset().isPresent());
+                .allMatch(each -> each.hasCommittedOffset());
     }
 }

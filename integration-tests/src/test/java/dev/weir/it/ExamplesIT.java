@@ -17,9 +17,9 @@ import dev.weir.api.v1.AclResourceType;
 import dev.weir.api.v1.DescribeGroupRequest;
 import dev.weir.api.v1.DescribeGroupResponse;
 import dev.weir.api.v1.GroupServiceGrpc;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.NewTopic;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 import dev.weir.it.ExampleProcess.Language;
 
@@ -230,7 +230,7 @@ class ExamplesIT {
                 cluster.createTopic(client, TOPIC, 3);
                 assertThat(
                                 ProcessCluster.partitions(client, TOPIC).stream()
-                                        .map(TopicDescription.Partition::leader))
+                                        .map(AdminResults::leader))
                         .doesNotHaveDuplicates();
             }
             var orders = orders(0, 1_000);

@@ -300,7 +300,9 @@ class FileSyscallFaultsIT {
                                     ProcessCluster.partitions(other, topic).stream()
                                             .noneMatch(
                                                     partition ->
-                                                            partition.isr().contains(node.id())));
+                                                            partition
+                                                                    .getIsrList()
+                                                                    .contains(node.id())));
         }
         load.awaitMore(200);
         load.awaitWritesToEveryPartition();

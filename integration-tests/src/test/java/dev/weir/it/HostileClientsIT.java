@@ -15,6 +15,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.weir.api.v1.AdminServiceGrpc;
 import dev.weir.api.v1.CreateTopicRequest;
+import dev.weir.api.v1.GroupListing;
 import dev.weir.api.v1.InitProducerRequest;
 import dev.weir.api.v1.ListConnectionsRequest;
 import dev.weir.api.v1.ProduceServiceGrpc;
@@ -27,7 +28,6 @@ import dev.weir.broker.kafka.RecordRequestFactory;
 import dev.weir.broker.security.TestAcls;
 import dev.weir.broker.tls.TlsPeer;
 import dev.weir.client.ClientException;
-import dev.weir.client.GroupListing;
 import dev.weir.it.GreedyTenant.Load;
 import dev.weir.it.StateLoads.ProducerIds;
 import dev.weir.kafka.KafkaApi;
@@ -307,7 +307,7 @@ class HostileClientsIT {
         var loads =
                 Stream.of(BystanderWorkload.KAFKA_TOPIC, BystanderWorkload.WEIR_TOPIC)
                         .map(cluster.admin().admin()::describeTopic)
-                        .map(topic -> new StateLoads(topic).subscriptions())
+                        .map(each -> new StateLoads(each.getTopic()).subscriptions())
                         .toArray(Load[]::new);
         exhaust("watcher", loads);
 
@@ -565,7 +565,7 @@ class HostileClientsIT {
         var admin = cluster.admin().admin();
         cluster.grantOwnPrefix(user);
         cluster.createTopic(user, StateLoads.PARTITIONS);
-        var selected = loads.apply(new StateLoads(admin.describeTopic(user)));
+        var selected = loads.apply(new StateLoads(admin.describeTopic(user).getTopic()));
         try (var _ = exhaust(user, selected.toArray(Load[]::new))) {
             awaitCluster("a quarter of " + resource + " is in use on every node")
                     .pollInterval(Duration.ofMillis(250))
@@ -584,7 +584,7 @@ class HostileClientsIT {
                     .allMatch(each -> each.getUsedBytes() <= each.getLimitBytes());
             check.accept(user);
         } finally {
-            var groups = admin.listGroups().stream().map(GroupListing::groupId);
+            var groups = admin.listGroups().getGroupsList().stream().map(GroupListing::getGroup);
             try (var kafka = Admin.create(cluster.kafkaConfig(cluster.adminProfile()))) {
                 var own = groups.filter(each -> each.startsWith(user)).toList();
                 kafka.deleteConsumerGroups(own).all().get();

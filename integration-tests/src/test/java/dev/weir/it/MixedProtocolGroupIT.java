@@ -94,9 +94,9 @@ class MixedProtocolGroupIT {
                 .until(
                         () -> {
                             var group = client.admin().describeGroup("three");
-                            return group.members().size() == 3
-                                    && group.partitions().stream()
-                                                    .filter(each -> !each.owner().isEmpty())
+                            return group.getMembersCount() == 3
+                                    && group.getPartitionsList().stream()
+                                                    .filter(each -> !each.getOwner().isEmpty())
                                                     .count()
                                             == PARTITIONS;
                         });

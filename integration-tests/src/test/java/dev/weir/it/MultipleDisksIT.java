@@ -5,7 +5,7 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.client.TopicDescription;
+import dev.weir.api.v1.TopicDescription;
 import dev.weir.testkit.Latency;
 
 import org.junit.jupiter.api.Tag;
@@ -59,7 +59,7 @@ class MultipleDisksIT {
                 awaitCluster("node 2 is in sync only for the partitions on its healthy disk")
                         .until(
                                 () ->
-                                        inSync(client.admin().describeTopic("orders"), 2)
+                                        inSync(client.admin().describeTopic("orders").getTopic(), 2)
                                                 == PARTITIONS / 2);
                 load.awaitMore(500);
 
@@ -78,7 +78,7 @@ class MultipleDisksIT {
                 awaitCluster("the replicas on the healthy disk are in sync")
                         .until(
                                 () ->
-                                        inSync(client.admin().describeTopic("orders"), 2)
+                                        inSync(client.admin().describeTopic("orders").getTopic(), 2)
                                                 == PARTITIONS / 2);
                 node.terminate();
                 disk.remount();
@@ -94,8 +94,8 @@ class MultipleDisksIT {
     }
 
     private static long inSync(TopicDescription topic, int node) {
-        return topic.partitions().stream()
-                .filter(partition -> partition.isr().contains(node))
+        return topic.getPartitionsList().stream()
+                .filter(partition -> partition.getIsrList().contains(node))
                 .count();
     }
 }

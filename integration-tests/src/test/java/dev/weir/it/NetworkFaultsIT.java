@@ -7,14 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.GetServerInfoRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.api.v1.PartitionDescription;
 import dev.weir.broker.net.EventLoops;
 import dev.weir.broker.net.NodeChannels;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.Reader;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.common.Endpoint;
@@ -261,7 +262,7 @@ class NetworkFaultsIT {
         try (var load = VerifiableWorkload.start(topic, 1, cluster.connection())) {
             network.drop(follower, leader);
             load.awaitMore(300);
-            assertThat(partition(topic).isr()).doesNotContain(follower);
+            assertThat(partition(topic).getIsrList()).doesNotContain(follower);
 
             network.heal();
             cluster.awaitInSync(client, topic);
@@ -278,7 +279,7 @@ class NetworkFaultsIT {
         try (var load = VerifiableWorkload.start(topic, 1, cluster.connection())) {
             network.drop(leader, follower);
             load.awaitMore(300);
-            assertThat(partition(topic).isr()).doesNotContain(follower);
+            assertThat(partition(topic).getIsrList()).doesNotContain(follower);
 
             network.heal();
             cluster.awaitInSync(client, topic);
@@ -289,13 +290,11 @@ class NetworkFaultsIT {
 
     private void createTopicLedByAll(String topic) {
         cluster.createTopic(client, topic, 3);
-        assertThat(
-                        ProcessCluster.partitions(client, topic).stream()
-                                .map(TopicDescription.Partition::leader))
+        assertThat(ProcessCluster.partitions(client, topic).stream().map(AdminResults::leader))
                 .doesNotHaveDuplicates();
     }
 
-    private TopicDescription.Partition partition(String topic) {
+    private PartitionDescription partition(String topic) {
         return ProcessCluster.partitions(client, topic).getFirst();
     }
 
@@ -304,7 +303,7 @@ class NetworkFaultsIT {
                 ConnectionConfig.of(cluster.node(node).address())
                         .withRouting(LeaderRouting.VIA_BOOTSTRAP);
         try (var nodeClient = WeirClient.connect(config)) {
-            return ProcessCluster.partitions(nodeClient, topic).getFirst().leader().orElse(0);
+            return ProcessCluster.partitions(nodeClient, topic).getFirst().getLeader();
         }
     }
 }

@@ -3,10 +3,11 @@ package dev.weir.it;
 
 import static dev.weir.it.ClusterAwait.awaitCluster;
 
-import dev.weir.client.ClusterDescription;
+import dev.weir.api.v1.BrokerDescription;
+import dev.weir.api.v1.PartitionDescription;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.NewTopic;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.FreePorts;
 
@@ -294,11 +295,10 @@ final class ProcessCluster implements AutoCloseable {
                                 partitions(client, topic).stream()
                                         .allMatch(
                                                 partition ->
-                                                        partition.leader().isPresent()
-                                                                && partition.isr().size()
+                                                        partition.hasLeader()
+                                                                && partition.getIsrCount()
                                                                         == partition
-                                                                                .replicas()
-                                                                                .size()));
+                                                                                .getReplicasCount()));
     }
 
     /// Waits until a controller is active and exactly the running nodes are unfenced.
@@ -312,17 +312,17 @@ final class ProcessCluster implements AutoCloseable {
                 .until(
                         () -> {
                             var cluster = client.admin().describeCluster();
-                            return cluster.controllerId().isPresent()
-                                    && cluster.brokers().stream()
-                                            .filter(broker -> !broker.isFenced())
-                                            .map(ClusterDescription.Broker::nodeId)
+                            return cluster.hasControllerId()
+                                    && cluster.getBrokersList().stream()
+                                            .filter(broker -> !broker.getFenced())
+                                            .map(BrokerDescription::getNodeId)
                                             .collect(Collectors.toSet())
                                             .equals(expected);
                         });
     }
 
-    static List<TopicDescription.Partition> partitions(WeirClient client, String topic) {
-        return client.admin().describeTopic(topic).partitions();
+    static List<PartitionDescription> partitions(WeirClient client, String topic) {
+        return client.admin().describeTopic(topic).getTopic().getPartitionsList();
     }
 
     /// Waits until the partition has a leader and returns its node id.
@@ -331,7 +331,8 @@ final class ProcessCluster implements AutoCloseable {
         awaitCluster("a leader of " + topic)
                 .until(
                         () -> {
-                            leader[0] = partitions(client, topic).get(partition).leader();
+                            leader[0] =
+                                    AdminResults.leader(partitions(client, topic).get(partition));
                             return leader[0].isPresent();
                         });
         return leader[0].getAsInt();
@@ -343,7 +344,8 @@ final class ProcessCluster implements AutoCloseable {
         awaitCluster("an active controller")
                 .until(
                         () -> {
-                            controller[0] = client.admin().describeCluster().controllerId();
+                            controller[0] =
+                                    AdminResults.controllerId(client.admin().describeCluster());
                             return controller[0].isPresent();
                         });
         return controller[0].getAsInt();

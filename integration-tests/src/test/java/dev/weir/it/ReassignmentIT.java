@@ -6,6 +6,7 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.api.v1.Reassignment;
+import dev.weir.client.AdminResults;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.common.TopicIdPartition;
@@ -112,7 +113,7 @@ class ReassignmentIT {
         cluster.restart(victim);
         setThrottle(cluster, "100MB");
         awaitReplicas(target, client);
-        var hex = client.admin().describeTopic(TOPIC).id();
+        var hex = AdminResults.hex(client.admin().describeTopic(TOPIC).getTopic().getId());
         var topicId =
                 new UUID(
                         HexFormat.fromHexDigitsToLong(hex, 0, 16),
@@ -133,7 +134,7 @@ class ReassignmentIT {
     /// @return the target replicas, the new one first
     private static List<Integer> replaceLeader(ProcessCluster cluster, WeirClient client) {
         int leader = cluster.leader(client, TOPIC, 0);
-        var replicas = ProcessCluster.partitions(client, TOPIC).getFirst().replicas();
+        var replicas = ProcessCluster.partitions(client, TOPIC).getFirst().getReplicasList();
         var target = new ArrayList<>(List.of(1, 2, 3, 4));
         target.removeAll(replicas);
         replicas.stream().filter(node -> node != leader).forEach(target::add);
@@ -148,8 +149,8 @@ class ReassignmentIT {
                 .until(
                         () -> {
                             var partition = ProcessCluster.partitions(client, TOPIC).getFirst();
-                            return partition.replicas().equals(replicas)
-                                    && partition.isr().containsAll(replicas);
+                            return partition.getReplicasList().equals(replicas)
+                                    && partition.getIsrList().containsAll(replicas);
                         });
     }
 

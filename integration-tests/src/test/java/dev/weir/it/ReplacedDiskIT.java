@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.weir.client.AdminResults;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -62,7 +63,7 @@ class ReplacedDiskIT {
     void wipedBrokerFailsToStartAndRejoinsAfterFormat() throws IOException {
         cluster.createTopic(client, "broker", 4);
         assertThat(ProcessCluster.partitions(client, "broker"))
-                .anyMatch(partition -> partition.replicas().contains(BROKER));
+                .anyMatch(partition -> partition.getReplicasList().contains(BROKER));
         var node = cluster.node(BROKER);
         try (var load = VerifiableWorkload.start("broker", 4, cluster.connection())) {
             node.kill();
@@ -121,21 +122,24 @@ class ReplacedDiskIT {
         cluster.awaitInSync(client, "copied");
         var partition =
                 ProcessCluster.partitions(client, "copied").stream()
-                        .filter(p -> p.replicas().contains(BROKER))
+                        .filter(p -> p.getReplicasList().contains(BROKER))
                         .findFirst()
                         .orElseThrow();
         var other =
-                partition.replicas().stream().filter(n -> n != BROKER).findFirst().orElseThrow();
+                partition.getReplicasList().stream()
+                        .filter(n -> n != BROKER)
+                        .findFirst()
+                        .orElseThrow();
         var node = cluster.node(BROKER);
         var copy = node.home().resolve("copy");
 
         // And a backup of that node's data directory that lacks half of the records
-        produce(partition.partition(), 0, 100);
+        produce(partition.getPartition(), 0, 100);
         assertThat(node.terminate()).isZero();
         copy(node.dataDir(), copy);
         cluster.restart(BROKER);
         cluster.awaitInSync(client, "copied");
-        produce(partition.partition(), 100, 200);
+        produce(partition.getPartition(), 100, 200);
 
         // When all nodes stop, and that node restarts from the backup before the other replica does
         cluster.terminateAll();
@@ -149,7 +153,7 @@ class ReplacedDiskIT {
 
         // Then no acknowledged record is lost
         var expected = IntStream.range(0, 200).mapToObj(i -> "record " + i).toList();
-        assertThat(read(partition.partition(), 200)).isEqualTo(expected);
+        assertThat(read(partition.getPartition(), 200)).isEqualTo(expected);
         assertThat(node.logText()).containsOnlyOnce("is an older copy");
     }
 
@@ -193,8 +197,8 @@ class ReplacedDiskIT {
     }
 
     private List<String> voters() {
-        return client.admin().describeQuorum().voters().stream()
-                .map(v -> v.nodeId() + "@" + v.address() + ":" + v.directoryId())
+        return client.admin().describeQuorum().getVotersList().stream()
+                .map(v -> v.getNodeId() + "@" + v.getAddress() + ":" + AdminResults.directoryId(v))
                 .toList();
     }
 

@@ -98,7 +98,7 @@ class ReplicaCatchUpIT {
     }
 
     private long highWatermark(String topic) {
-        return ProcessCluster.partitions(client, topic).getFirst().highWatermark().orElse(0);
+        return ProcessCluster.partitions(client, topic).getFirst().getHighWatermark();
     }
 
     @Test
@@ -137,11 +137,11 @@ class ReplicaCatchUpIT {
     private boolean isCaughtUp(String topic, Set<Integer> otherNodes) {
         var partitions = ProcessCluster.partitions(client, topic);
         for (var partition : partitions) {
-            assertThat(partition.isr())
+            assertThat(partition.getIsrList())
                     .as("ISR of %s: %s", topic, partition)
                     .containsAll(otherNodes);
         }
-        return partitions.stream().allMatch(partition -> partition.isr().size() == 3);
+        return partitions.stream().allMatch(partition -> partition.getIsrCount() == 3);
     }
 
     private void produceBulk() {

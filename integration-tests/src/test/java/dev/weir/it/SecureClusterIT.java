@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.weir.broker.config.BrokerConfig;
 import dev.weir.broker.config.HostPort;
 import dev.weir.broker.config.Listener;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.NewTopic;
@@ -166,11 +167,11 @@ class SecureClusterIT {
             producer.send(record).join();
             var leader =
                     nodes.get(
-                            client.admin()
-                                            .describeTopic("orders")
-                                            .partitions()
-                                            .getFirst()
-                                            .leader()
+                            AdminResults.leader(
+                                                    client.admin()
+                                                            .describeTopic("orders")
+                                                            .getTopic()
+                                                            .getPartitions(0))
                                             .orElseThrow()
                                     - 1);
 

@@ -169,12 +169,12 @@ final class SecureProcessCluster implements AutoCloseable {
     /// Returns the term of the metadata quorum, which increases with every election.
     long controllerTerm() {
         processes.controller(admin);
-        return admin.admin().describeQuorum().term();
+        return admin.admin().describeQuorum().getTerm();
     }
 
     /// Returns the usage of all memory limits of all nodes that respond.
     List<ResourceUsage> usage() {
-        return admin.admin().describeNodes().stream()
+        return admin.admin().describeNodes().getNodesList().stream()
                 .flatMap(node -> node.getResourcesList().stream())
                 .toList();
     }

@@ -9,11 +9,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonParser;
 
+import dev.weir.api.v1.PartitionDescription;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.Latency;
 
@@ -118,8 +119,10 @@ class SlowMachineIT {
             int controller = cluster.controller(client);
             var heavyPartitions =
                     ProcessCluster.partitions(client, "heavy").stream()
-                            .filter(partition -> partition.leader().orElse(-1) == controller)
-                            .map(TopicDescription.Partition::partition)
+                            .filter(
+                                    partition ->
+                                            AdminResults.leader(partition).orElse(-1) == controller)
+                            .map(PartitionDescription::getPartition)
                             .toList();
             var before = leaderEpochs(client);
             try (var load = VerifiableWorkload.start(TOPIC, PARTITIONS, cluster.connection())) {
@@ -159,7 +162,7 @@ class SlowMachineIT {
                     assertThat(result.elections).isZero();
                     assertThat(result.longestGap).isLessThan(STALL);
                     assertThat(ProcessCluster.partitions(client, TOPIC))
-                            .allMatch(partition -> partition.isr().size() == 3);
+                            .allMatch(partition -> partition.getIsrCount() == 3);
                     // A node that has not served a producer yet needs a metadata commit for its
                     // first one.
                     for (var node : cluster.nodes()) {
@@ -270,7 +273,7 @@ class SlowMachineIT {
     /// Runs `fault`, and reports the write gaps and the number of controller elections.
     private static Result measure(
             String name, WeirClient client, VerifiableWorkload load, Runnable fault) {
-        long term = client.admin().describeQuorum().term();
+        long term = client.admin().describeQuorum().getTerm();
         long acknowledged = load.acknowledged();
         load.takeLongestGapMs();
         load.takeLongestPartitionGapMs();
@@ -282,7 +285,7 @@ class SlowMachineIT {
         Latency.report(
                 "longest write gap of one partition, " + name,
                 Duration.ofMillis(load.takeLongestPartitionGapMs()));
-        long elections = client.admin().describeQuorum().term() - term;
+        long elections = client.admin().describeQuorum().getTerm() - term;
         System.out.printf(
                 "%s: %d elections after term %d, %d records%n",
                 name, elections, term, load.acknowledged() - acknowledged);
@@ -291,19 +294,19 @@ class SlowMachineIT {
 
     private static List<Integer> partitionEpochs(WeirClient client) {
         return ProcessCluster.partitions(client, TOPIC).stream()
-                .map(TopicDescription.Partition::partitionEpoch)
+                .map(PartitionDescription::getPartitionEpoch)
                 .toList();
     }
 
     private static List<Integer> leaderEpochs(WeirClient client) {
         return ProcessCluster.partitions(client, TOPIC).stream()
-                .map(TopicDescription.Partition::leaderEpoch)
+                .map(PartitionDescription::getLeaderEpoch)
                 .toList();
     }
 
     private static boolean leadsNothing(WeirClient client, int nodeId) {
         return ProcessCluster.partitions(client, TOPIC).stream()
-                .allMatch(partition -> partition.leader().orElse(nodeId) != nodeId);
+                .allMatch(partition -> AdminResults.leader(partition).orElse(nodeId) != nodeId);
     }
 
     private static void run(VerifiableWorkload load, Duration duration) {

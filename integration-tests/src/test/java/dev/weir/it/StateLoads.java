@@ -19,12 +19,12 @@ import dev.weir.api.v1.ProduceResponse;
 import dev.weir.api.v1.ProduceServiceGrpc;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.Subscribe;
+import dev.weir.api.v1.TopicDescription;
 import dev.weir.api.v1.TransactRequest;
 import dev.weir.api.v1.TransactionServiceGrpc;
 import dev.weir.api.v1.TransactionStart;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.broker.kafka.RawKafkaClient;
-import dev.weir.client.TopicDescription;
 import dev.weir.it.GreedyTenant.Load;
 import dev.weir.it.GreedyTenant.Worker;
 import dev.weir.kafka.KafkaApi;
@@ -128,7 +128,7 @@ final class StateLoads {
                 PARTITIONS,
                 Set.of("INVALID_COMMIT_OFFSET_SIZE"),
                 (worker, partitions) -> {
-                    var offsets = new OffsetCommitRequestTopic().setName(topic.name());
+                    var offsets = new OffsetCommitRequestTopic().setName(topic.getName());
                     for (int i = 0; i < partitions; i++) {
                         offsets.partitions()
                                 .add(
@@ -158,7 +158,7 @@ final class StateLoads {
                     for (int i = 0; i < partitions; i++) {
                         request.addOffsets(
                                 GroupOffset.newBuilder()
-                                        .setTopic(topic(topic.name()))
+                                        .setTopic(topic(topic.getName()))
                                         .setPartition(i)
                                         .setMetadata(metadata(partitions)));
                     }
@@ -234,7 +234,7 @@ final class StateLoads {
 
     private ProduceRequestData produce(long producerId, List<Integer> partitions) {
         var batch = sequenced(producerId, 0, 0, "x");
-        var data = new TopicProduceData().setName(topic.name());
+        var data = new TopicProduceData().setName(topic.getName());
         for (int partition : partitions) {
             var records = MemoryRecords.readableRecords(batch.duplicate());
             data.partitionData()
@@ -275,7 +275,7 @@ final class StateLoads {
             var batch = sequenced(id, 0, 0, "x");
             for (int partition : partitions) {
                 var request =
-                        TestApiClient.request(requests.size() + 1L, topic(topic.name()), batch);
+                        TestApiClient.request(requests.size() + 1L, topic(topic.getName()), batch);
                 requests.add(request.toBuilder().setPartition(partition).build());
             }
         }
@@ -313,7 +313,7 @@ final class StateLoads {
                 1_024,
                 Set.of(NO_SESSION),
                 (worker, partitions) -> {
-                    var fetched = new FetchTopic().setTopic(topic.name());
+                    var fetched = new FetchTopic().setTopic(topic.getName());
                     for (int i = 0; i < partitions; i++) {
                         fetched.partitions().add(new FetchPartition().setPartition(i));
                     }
@@ -362,7 +362,7 @@ final class StateLoads {
                 .setSubscribe(
                         Subscribe.newBuilder()
                                 .setSubscriptionId(id)
-                                .setTopic(topic(topic.name()))
+                                .setTopic(topic(topic.getName()))
                                 .setPartition(partition)
                                 .setStart(StartPosition.newBuilder().setLatest(true)))
                 .build();
@@ -370,8 +370,8 @@ final class StateLoads {
 
     /// Returns the partitions whose preferred leader is the worker's node.
     private List<Integer> ledPartitions(Worker worker) {
-        return IntStream.range(0, topic.partitions().size())
-                .filter(i -> topic.partitions().get(i).replicas().getFirst() == worker.nodeId())
+        return IntStream.range(0, topic.getPartitionsCount())
+                .filter(i -> topic.getPartitions(i).getReplicas(0) == worker.nodeId())
                 .boxed()
                 .toList();
     }

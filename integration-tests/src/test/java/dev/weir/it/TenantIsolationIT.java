@@ -147,7 +147,7 @@ class TenantIsolationIT {
     /// Exhausts the resources in an order in which each one can still be reached: a tenant whose
     /// requests are delayed creates no state, and one without connections sends no requests.
     private void fill(String phase, GreedyTenant tenant) {
-        var state = new StateLoads(cluster.admin().admin().describeTopic(TOPIC));
+        var state = new StateLoads(cluster.admin().admin().describeTopic(TOPIC).getTopic());
         exhaust(phase + ", topics", tenant, state.kafkaTopics(), state.grpcTopics());
         exhaust(
                 phase + ", groups, transactional ids and producer state",

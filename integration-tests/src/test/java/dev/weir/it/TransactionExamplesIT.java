@@ -77,7 +77,7 @@ class TransactionExamplesIT {
 
     private static long storedInvoices(WeirClient client) {
         return ProcessCluster.partitions(client, "invoices").stream()
-                .mapToLong(partition -> partition.highWatermark().orElse(0))
+                .mapToLong(partition -> partition.getHighWatermark())
                 .sum();
     }
 

@@ -5,7 +5,8 @@ import static dev.weir.it.ClusterAwait.awaitCluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.weir.client.ClusterDescription;
+import dev.weir.api.v1.BrokerDescription;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.LeaderRouting;
 import dev.weir.client.Reader;
@@ -101,8 +102,12 @@ final class VerifiableWorkload implements AutoCloseable {
                 .until(
                         () ->
                                 addresses.addAll(
-                                        adminClient.admin().describeCluster().brokers().stream()
-                                                .map(ClusterDescription.Broker::address)
+                                        adminClient
+                                                .admin()
+                                                .describeCluster()
+                                                .getBrokersList()
+                                                .stream()
+                                                .map(BrokerDescription::getAddress)
                                                 .toList()));
         this.monitor = new WorkloadHealthMonitor(addresses, recorder);
     }
@@ -339,12 +344,18 @@ final class VerifiableWorkload implements AutoCloseable {
                 .atMost(pace.timeout)
                 .until(
                         () ->
-                                adminClient.admin().describeGroup(group).partitions().stream()
+                                adminClient
+                                                .admin()
+                                                .describeGroup(group)
+                                                .getPartitionsList()
+                                                .stream()
                                                 .filter(
                                                         each ->
-                                                                each.committedOffset().orElse(0)
+                                                                each.getCommittedOffset()
                                                                         >= target.get(
-                                                                                each.partition()))
+                                                                                AdminResults
+                                                                                        .topicPartition(
+                                                                                                each)))
                                                 .count()
                                         == partitions);
     }

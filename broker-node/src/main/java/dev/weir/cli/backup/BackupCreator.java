@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
+import dev.weir.api.v1.ConfigSource;
+import dev.weir.api.v1.ReplicaUsage;
+import dev.weir.api.v1.TopicListing;
 import dev.weir.cli.backup.core.BackupManifest;
 import dev.weir.cli.backup.core.FormerVersion;
 import dev.weir.cli.backup.core.GroupOffsetSelector;
@@ -11,10 +14,9 @@ import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.cli.copy.TopicFilter;
 import dev.weir.client.Admin;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
-import dev.weir.client.ReplicaUsage;
-import dev.weir.client.TopicListing;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.ConfigKeys;
 
@@ -139,7 +141,7 @@ public final class BackupCreator {
     /// @throws BackupException if the run fails; the previous backup is then intact, and the next
     ///   run resumes
     public Result run(CreateOptions options) {
-        var clusterId = admin.serverInfo().clusterId();
+        var clusterId = admin.serverInfo().getClusterId();
         var previous = directory.manifest().orElse(BackupManifest.empty(clusterId));
         var resumed =
                 directory
@@ -340,14 +342,14 @@ public final class BackupCreator {
     }
 
     private List<TopicListing> listTopics() {
-        return retrier.call("list the topics", () -> admin.listTopics(false));
+        return retrier.call("list the topics", () -> admin.listTopics(false).getTopicsList());
     }
 
     private List<TopicListing> select(
             List<TopicListing> all, TopicFilter filter, BackupManifest previous) {
         var known =
                 Stream.concat(
-                                all.stream().map(TopicListing::name),
+                                all.stream().map(TopicListing::getName),
                                 previous.topics().stream().map(TopicBackup::name))
                         .toList();
         var unmatched = filter.firstUnmatched(known);
@@ -357,7 +359,7 @@ public final class BackupCreator {
                             .formatted(unmatched.get()));
         }
         filter.exclusionWarnings(known).forEach(listener::onWarning);
-        return all.stream().filter(each -> filter.test(each.name())).toList();
+        return all.stream().filter(each -> filter.test(each.getName())).toList();
     }
 
     private void createTasks(
@@ -366,8 +368,8 @@ public final class BackupCreator {
         var latest = new HashMap<>(committed);
         resumed.currentTopics().forEach(each -> latest.put(each.id(), each));
         for (var listing : listings) {
-            var earlier = latest.get(listing.id());
-            var partitions = partitions(earlier, listing.partitions());
+            var earlier = latest.get(AdminResults.hex(listing.getId()));
+            var partitions = partitions(earlier, listing.getPartitions());
             partitions.forEach(each -> each.segments().forEach(directory::requirePresent));
             Runnable addTopic =
                     () -> {
@@ -375,9 +377,12 @@ public final class BackupCreator {
                         addTasks(
                                 topic,
                                 earlier == null ? topic : earlier.withPartitions(partitions),
-                                partitions(committed.get(listing.id()), listing.partitions()));
+                                partitions(
+                                        committed.get(AdminResults.hex(listing.getId())),
+                                        listing.getPartitions()));
                     };
-            retrier.run("describe topic " + listing.name(), () -> unlessDeleted(listing, addTopic));
+            retrier.run(
+                    "describe topic " + listing.getName(), () -> unlessDeleted(listing, addTopic));
         }
     }
 
@@ -412,20 +417,22 @@ public final class BackupCreator {
     private TopicBackup describe(TopicListing listing, int run, List<PartitionBackup> partitions) {
         var overrides = new TreeMap<String, String>();
         var inherited = new TreeMap<String, String>();
-        for (var config : admin.describeConfigs(new ConfigResource.Topic(listing.name()))) {
-            if (config.source().equals("topic")) {
-                overrides.put(config.name(), config.value());
-            } else if (INHERITED_KEYS.contains(config.name())) {
-                inherited.put(config.name(), config.value());
+        for (var config :
+                admin.describeConfigs(new ConfigResource.Topic(listing.getName()))
+                        .getConfigsList()) {
+            if (config.getSource() == ConfigSource.CONFIG_SOURCE_TOPIC) {
+                overrides.put(config.getName(), config.getValue());
+            } else if (INHERITED_KEYS.contains(config.getName())) {
+                inherited.put(config.getName(), config.getValue());
             }
         }
         return new TopicBackup(
-                listing.name(),
-                listing.id(),
+                listing.getName(),
+                AdminResults.hex(listing.getId()),
                 run,
                 startedAtMs,
                 false,
-                listing.replicationFactor(),
+                listing.getReplicationFactor(),
                 overrides,
                 inherited,
                 partitions,
@@ -438,11 +445,11 @@ public final class BackupCreator {
             return Set.of();
         }
         var sizes =
-                admin.describeReplicas(topic.name()).stream()
+                admin.describeReplicas(topic.name()).getReplicasList().stream()
                         .collect(
                                 Collectors.toMap(
-                                        ReplicaUsage::partition,
-                                        ReplicaUsage::sizeBytes,
+                                        ReplicaUsage::getPartition,
+                                        ReplicaUsage::getSizeBytes,
                                         Math::max));
         return IntStream.range(0, topic.partitions().size())
                 .filter(
@@ -495,8 +502,8 @@ public final class BackupCreator {
         try {
             step.run();
         } catch (ClientException.Rejected e) {
-            if (!e.reason().startsWith("UNKNOWN_TOPIC")
-                    || !deletions.isDeleted(topic.name(), topic.id())) {
+            if (!TopicDeletionCheck.isUnknownTopic(e)
+                    || !deletions.isDeleted(topic.getName(), AdminResults.hex(topic.getId()))) {
                 throw e;
             }
         }

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
+import dev.weir.api.v1.ConfigEntry;
+import dev.weir.api.v1.ConfigSource;
 import dev.weir.cli.backup.RestorePlan.Action;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.cli.copy.GroupOffsets;
 import dev.weir.cli.copy.MissingGroups;
 import dev.weir.client.Admin;
+import dev.weir.client.AdminResults;
 import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
-import dev.weir.client.ConfigValue;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.NewTopic;
 import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
@@ -136,7 +139,7 @@ public final class BackupRestorer {
                 return;
             } catch (ClientException.Rejected e) {
                 // An earlier attempt with an unknown outcome may have created the topic.
-                if (!e.reason().equals("TOPIC_EXISTS")) {
+                if (!e.reason().equals(ErrorReasons.TOPIC_EXISTS)) {
                     throw e;
                 }
                 requireCreatedByRestore(topic);
@@ -154,9 +157,9 @@ public final class BackupRestorer {
     private void requireCreatedByRestore(RestorePlan.Topic topic) {
         var name = topic.backup().name();
         var overrides =
-                admin.describeConfigs(new ConfigResource.Topic(name)).stream()
-                        .filter(each -> each.source().equals("topic"))
-                        .collect(Collectors.toMap(ConfigValue::name, ConfigValue::value));
+                admin.describeConfigs(new ConfigResource.Topic(name)).getConfigsList().stream()
+                        .filter(each -> each.getSource() == ConfigSource.CONFIG_SOURCE_TOPIC)
+                        .collect(Collectors.toMap(ConfigEntry::getName, ConfigEntry::getValue));
         if (!topic.isPrepared(admin.partitionsFor(name).size(), overrides)) {
             throw new BackupException(
                     "another client created topic %s during the restore: stop that client and delete the topic, or skip it with --exclude %s"
@@ -201,7 +204,8 @@ public final class BackupRestorer {
 
     private List<PartitionRestoreTask> createTasks(TopicBackup topic) {
         var name = topic.name();
-        var topicId = retrier.call("describe topic " + name, () -> admin.describeTopic(name)).id();
+        var described = retrier.call("describe topic " + name, () -> admin.describeTopic(name));
+        var topicId = AdminResults.hex(described.getTopic().getId());
         var created = new ArrayList<PartitionRestoreTask>();
         for (int i = 0; i < topic.partitions().size(); i++) {
             var partition = new TopicPartition(name, i);
@@ -263,7 +267,7 @@ public final class BackupRestorer {
                                 .formatted(group));
             }
         } catch (ClientException e) {
-            if (group.isEmpty() && e.reason().equals("INVALID_REQUEST")) {
+            if (group.isEmpty() && e.reason().equals(ErrorReasons.INVALID_REQUEST)) {
                 listener.onWarning(
                         "the offsets of the empty group id were not restored: they need feature"
                                 + " level 8");
@@ -279,9 +283,9 @@ public final class BackupRestorer {
         // The temporary keys are named explicitly, because the node that describes the topic may
         // lag.
         var removed = new TreeSet<>(topic.temporaryConfigs().keySet());
-        admin.describeConfigs(new ConfigResource.Topic(name)).stream()
-                .filter(each -> each.source().equals("topic"))
-                .map(ConfigValue::name)
+        admin.describeConfigs(new ConfigResource.Topic(name)).getConfigsList().stream()
+                .filter(each -> each.getSource() == ConfigSource.CONFIG_SOURCE_TOPIC)
+                .map(ConfigEntry::getName)
                 .forEach(removed::add);
         removed.removeAll(topic.configs().keySet());
         var altered =
@@ -289,7 +293,7 @@ public final class BackupRestorer {
                         name,
                         new TopicChange(0, topic.configs(), List.copyOf(removed)),
                         AlterMode.ALLOW_DELETION);
-        long expired = altered.deletionPlan().getTotal().getRecords();
+        long expired = altered.getDeletionPlan().getTotal().getRecords();
         if (expired > 0) {
             listener.onWarning(
                     "retention is about to delete %,d restored records of topic %s: to keep them, delete the topic and restore it with --config retention.ms=-1 --config retention.bytes=-1"

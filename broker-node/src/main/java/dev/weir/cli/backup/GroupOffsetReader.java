@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
+import dev.weir.api.v1.GroupListing;
+import dev.weir.api.v1.TopicListing;
 import dev.weir.cli.backup.core.BackupManifest;
 import dev.weir.cli.backup.core.GroupOffsetSelector.Reading;
 import dev.weir.cli.copy.CommittedOffset;
 import dev.weir.cli.copy.GroupOffsets;
 import dev.weir.client.Admin;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
-import dev.weir.client.GroupListing;
-import dev.weir.client.TopicListing;
+import dev.weir.client.ErrorReasons;
 
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +44,10 @@ final class GroupOffsetReader {
         // read.
         var names = new TreeSet<>(previous.groups());
         Runnable list =
-                () -> admin.listGroups().stream().map(GroupListing::groupId).forEach(names::add);
+                () ->
+                        admin.listGroups().getGroupsList().stream()
+                                .map(GroupListing::getGroup)
+                                .forEach(names::add);
         failure = retrier.tryRun("list the groups", () -> 0, list).orElse(null);
         for (var group : names) {
             if (failure != null) {
@@ -51,7 +56,7 @@ final class GroupOffsetReader {
             failure =
                     retrier.tryRun("read the offsets of group " + group, () -> 0, () -> read(group))
                             .orElse(null);
-            if (failure != null && failure.reason().equals("ACL_DENIED")) {
+            if (failure != null && failure.reason().equals(ErrorReasons.ACL_DENIED)) {
                 failure = null;
                 keepHidden(group, previous);
             }
@@ -102,16 +107,19 @@ final class GroupOffsetReader {
         if (failure != null) {
             return new Reading.Failed(ClusterRetrier.describe(failure));
         }
-        var knownIds = before.stream().map(TopicListing::id).collect(Collectors.toSet());
+        var knownIds =
+                before.stream()
+                        .map(each -> AdminResults.hex(each.getId()))
+                        .collect(Collectors.toSet());
         var byId = new TreeMap<String, Map<String, Map<Integer, CommittedOffset>>>();
         for (var topic : after) {
-            var groups = new TreeMap<>(byTopic.getOrDefault(topic.name(), Map.of()));
+            var groups = new TreeMap<>(byTopic.getOrDefault(topic.getName(), Map.of()));
             groups.remove(RestoreMarkers.GROUP);
-            if (!knownIds.contains(topic.id())) {
+            if (!knownIds.contains(AdminResults.hex(topic.getId()))) {
                 groups.values()
                         .forEach(each -> each.replaceAll((_, _) -> new CommittedOffset(0, "")));
             }
-            byId.put(topic.id(), groups);
+            byId.put(AdminResults.hex(topic.getId()), groups);
         }
         return new Reading.Succeeded(byId);
     }

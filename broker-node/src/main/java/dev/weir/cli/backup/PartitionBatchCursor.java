@@ -2,6 +2,7 @@
 package dev.weir.cli.backup;
 
 import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.StoredBatchReader;
 import dev.weir.client.TopicPartition;
 import dev.weir.record.BatchValidationResult;
@@ -90,7 +91,7 @@ final class PartitionBatchCursor {
             return new Item.Batch(batch);
         } catch (ClientException.Rejected e) {
             var nextOffset = e.metadata().get("next_offset");
-            if (!e.reason().equals("STORED_BATCH_CORRUPT") || nextOffset == null) {
+            if (!e.reason().equals(ErrorReasons.STORED_BATCH_CORRUPT) || nextOffset == null) {
                 throw e;
             }
             return skipTo(Math.max(Long.parseLong(nextOffset), position + 1));

@@ -116,7 +116,7 @@ final class PartitionCopier {
         try {
             step.run();
         } catch (ClientException e) {
-            if (!e.reason().startsWith("UNKNOWN_TOPIC")
+            if (!TopicDeletionCheck.isUnknownTopic(e)
                     || !deletions.isDeleted(topic.name(), topic.id())) {
                 offline.refresh();
                 throw e;

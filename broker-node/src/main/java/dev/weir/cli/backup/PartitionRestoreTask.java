@@ -3,6 +3,7 @@ package dev.weir.cli.backup;
 
 import dev.weir.cli.backup.core.PartitionBackup;
 import dev.weir.cli.copy.CopiedBatches;
+import dev.weir.client.AdminResults;
 import dev.weir.client.StartPosition;
 import dev.weir.client.StoredBatchReader;
 import dev.weir.client.TopicPartition;
@@ -135,12 +136,9 @@ final class PartitionRestoreTask {
             }
         }
         if (backup.logStartOffset() > 0) {
+            var before = Map.of(partition, StartPosition.at(backup.logStartOffset()));
             var failure =
-                    client.admin()
-                            .deleteRecords(
-                                    Map.of(partition, StartPosition.at(backup.logStartOffset())))
-                            .getFirst()
-                            .failure();
+                    AdminResults.failure(client.admin().deleteRecords(before).getPartitions(0));
             if (failure != null) {
                 throw failure;
             }

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
+import dev.weir.api.v1.ConfigEntry;
+import dev.weir.api.v1.TopicListing;
 import dev.weir.cli.backup.RestorePlan.Action;
 import dev.weir.cli.backup.core.BackupManifest;
 import dev.weir.cli.backup.core.BackupShortfall;
 import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.cli.backup.core.TopicBackup;
 import dev.weir.client.Admin;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
-import dev.weir.client.ConfigValue;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.NewTopic;
 import dev.weir.client.TopicChange;
-import dev.weir.client.TopicListing;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.ConfigKeys;
@@ -64,8 +66,8 @@ final class RestorePlanner {
         var verified = new BackupVerifier(directory, listener).verify(rename(selected));
         var topics = verified.stream().map(VerifiedTopic::topic).toList();
         var existing =
-                admin.listTopics(false).stream()
-                        .collect(Collectors.toMap(TopicListing::name, each -> each));
+                admin.listTopics(false).getTopicsList().stream()
+                        .collect(Collectors.toMap(TopicListing::getName, each -> each));
         var stages =
                 existing.isEmpty()
                         ? Map.<String, RestoreMarkers.Stage>of()
@@ -73,9 +75,9 @@ final class RestorePlanner {
                                 "look for an interrupted restore",
                                 () -> new RestoreMarkers(admin).read(topics));
         var defaults =
-                admin.describeConfigs(new ConfigResource.Cluster()).stream()
-                        .collect(Collectors.toMap(ConfigValue::name, ConfigValue::value));
-        int maxMessageBytes = admin.serverInfo().maxMessageBytes();
+                admin.describeConfigs(new ConfigResource.Cluster()).getConfigsList().stream()
+                        .collect(Collectors.toMap(ConfigEntry::getName, ConfigEntry::getValue));
+        int maxMessageBytes = admin.serverInfo().getLimits().getMaxMessageBytes();
         var planned = new ArrayList<RestorePlan.Topic>();
         for (var each : verified) {
             var name = each.topic().name();
@@ -98,7 +100,9 @@ final class RestorePlanner {
         }
         requireInactiveGroups(planned);
         RestoreSpaceCheck.requireSpace(
-                planned, retrier.call("read the free disk space", admin::describeNodes));
+                planned,
+                retrier.call(
+                        "read the free disk space", () -> admin.describeNodes().getNodesList()));
         return new RestorePlan(planned, groupConfigs, planSecurity(manifest), shortfall);
     }
 
@@ -220,7 +224,7 @@ final class RestorePlanner {
                 options.replicationFactor() > 0
                         ? options.replicationFactor()
                         : topic.replicationFactor();
-        int replicationFactor = existing == null ? wanted : existing.replicationFactor();
+        int replicationFactor = existing == null ? wanted : existing.getReplicationFactor();
         var action = existing == null ? Action.CREATE : actionFor(topic, existing, stage);
         if (action == Action.FILL && replicationFactor != wanted) {
             warnings.add(
@@ -243,9 +247,10 @@ final class RestorePlanner {
         if (stage == RestoreMarkers.Stage.COPIED) {
             return Action.CONFIGURE;
         }
-        for (int i = 0; stage == null && i < existing.partitions(); i++) {
+        for (int i = 0; stage == null && i < existing.getPartitions(); i++) {
             var partition = new TopicPartition(topic.name(), i);
-            try (var reader = client.storedBatchReader(partition, existing.id())) {
+            try (var reader =
+                    client.storedBatchReader(partition, AdminResults.hex(existing.getId()))) {
                 long endOffset =
                         retrier.call("read the offsets of " + partition, reader::bounds)
                                 .highWatermark();
@@ -256,12 +261,12 @@ final class RestorePlanner {
                 }
             }
         }
-        if (existing.partitions() > topic.partitions().size()) {
+        if (existing.getPartitions() > topic.partitions().size()) {
             throw new BackupException(
                     "topic %s has %d partitions, but %d in the backup: delete the topic first, or skip it with --exclude %s"
                             .formatted(
                                     topic.name(),
-                                    existing.partitions(),
+                                    existing.getPartitions(),
                                     topic.partitions().size(),
                                     topic.label()));
         }
@@ -312,9 +317,9 @@ final class RestorePlanner {
         } catch (ClientException.Rejected e) {
             var remedy =
                     switch (e.reason()) {
-                        case "INVALID_REPLICATION_FACTOR" ->
+                        case ErrorReasons.INVALID_REPLICATION_FACTOR ->
                                 "add nodes, or restore with a lower --replication-factor";
-                        case "INVALID_CONFIG" -> "set a valid value with --config";
+                        case ErrorReasons.INVALID_CONFIG -> "set a valid value with --config";
                         default -> "correct this, or skip the topic with --exclude";
                     };
             throw new BackupException(
@@ -350,11 +355,12 @@ final class RestorePlanner {
                         .filter(each -> each.action() != Action.CONFIGURE)
                         .flatMap(each -> each.backup().groups().keySet().stream())
                         .collect(Collectors.toSet());
-        for (var group : retrier.call("list the groups", admin::listGroups)) {
-            if (group.memberCount() > 0 && restored.contains(group.groupId())) {
+        for (var group :
+                retrier.call("list the groups", () -> admin.listGroups().getGroupsList())) {
+            if (group.getMembers() > 0 && restored.contains(group.getGroup())) {
                 throw new BackupException(
                         "group %s has %d active member(s), so its offsets cannot be restored: stop its consumers first"
-                                .formatted(group.groupId(), group.memberCount()));
+                                .formatted(group.getGroup(), group.getMembers()));
             }
         }
     }

@@ -13,6 +13,7 @@ import dev.weir.api.v1.QuotaEntity;
 import dev.weir.cli.backup.core.SecurityBackup;
 import dev.weir.client.Admin;
 import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.SecurityAdmin;
 import dev.weir.metadata.security.Acl;
 
@@ -165,7 +166,7 @@ final class SecurityCopier {
         try {
             return Optional.of(call.get());
         } catch (ClientException.Rejected e) {
-            if (e.reason().equals("UNIMPLEMENTED")) {
+            if (e.reason().equals(ErrorReasons.UNIMPLEMENTED)) {
                 return Optional.empty();
             }
             throw e;

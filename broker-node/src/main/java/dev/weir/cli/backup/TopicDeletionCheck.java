@@ -2,7 +2,9 @@
 package dev.weir.cli.backup;
 
 import dev.weir.client.Admin;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
 
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,13 +31,19 @@ final class TopicDeletionCheck {
 
     private boolean ask(String name, String id) {
         try {
-            return !admin.describeTopic(name).id().equals(id);
+            return !AdminResults.hex(admin.describeTopic(name).getTopic().getId()).equals(id);
         } catch (ClientException.Rejected e) {
             return switch (e.reason()) {
-                case "UNKNOWN_TOPIC_OR_PARTITION" -> true;
-                case "ACL_DENIED" -> false;
+                case ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION -> true;
+                case ErrorReasons.ACL_DENIED -> false;
                 default -> throw e;
             };
         }
+    }
+
+    /// Returns whether a node reported that it does not know the topic's name or id.
+    static boolean isUnknownTopic(ClientException failure) {
+        return failure.reason().equals(ErrorReasons.UNKNOWN_TOPIC_OR_PARTITION)
+                || failure.reason().equals(ErrorReasons.UNKNOWN_TOPIC_ID);
     }
 }

@@ -2,6 +2,7 @@
 package dev.weir.cli.copy;
 
 import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
 
 import java.util.Set;
 
@@ -9,24 +10,24 @@ import java.util.Set;
 public final class CopyErrors {
     private static final Set<String> PERMANENT_REASONS =
             Set.of(
-                    "ACL_DENIED",
-                    "CLIENT_UNUSABLE",
-                    "CORRUPT_BATCH",
-                    "DECOMPRESSED_SIZE_EXCEEDED",
-                    "FEATURE_LEVEL_TOO_LOW",
-                    "GROUP_FULL",
-                    "GROUP_NOT_EMPTY",
-                    "HANDSHAKE_FAILED",
-                    "INVALID_CONFIG",
-                    "INVALID_REPLICATION_FACTOR",
-                    "INVALID_REQUEST",
-                    "INVALID_TIMESTAMP",
-                    "MESSAGE_TOO_LARGE",
-                    "PARTITION_LIMIT",
-                    "STORED_BATCH_CORRUPT",
-                    "UNAUTHENTICATED",
-                    "UNIMPLEMENTED",
-                    "UNSUPPORTED");
+                    ErrorReasons.ACL_DENIED,
+                    ErrorReasons.CLIENT_UNUSABLE,
+                    ErrorReasons.CORRUPT_BATCH,
+                    ErrorReasons.DECOMPRESSED_SIZE_EXCEEDED,
+                    ErrorReasons.FEATURE_LEVEL_TOO_LOW,
+                    ErrorReasons.GROUP_FULL,
+                    ErrorReasons.GROUP_NOT_EMPTY,
+                    ErrorReasons.HANDSHAKE_FAILED,
+                    ErrorReasons.INVALID_CONFIG,
+                    ErrorReasons.INVALID_REPLICATION_FACTOR,
+                    ErrorReasons.INVALID_REQUEST,
+                    ErrorReasons.INVALID_TIMESTAMP,
+                    ErrorReasons.MESSAGE_TOO_LARGE,
+                    ErrorReasons.PARTITION_LIMIT,
+                    ErrorReasons.STORED_BATCH_CORRUPT,
+                    ErrorReasons.UNAUTHENTICATED,
+                    ErrorReasons.UNIMPLEMENTED,
+                    ErrorReasons.UNSUPPORTED);
 
     private CopyErrors() {}
 

@@ -2,8 +2,9 @@
 package dev.weir.cli.copy;
 
 import dev.weir.client.Admin;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
-import dev.weir.client.GroupDescription;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.TopicPartition;
 
 import java.util.HashMap;
@@ -21,17 +22,17 @@ public final class GroupOffsets {
     /// Returns a group's committed offsets, which are empty if the group does not exist.
     public Map<TopicPartition, CommittedOffset> committed(String group) {
         try {
-            return admin.describeGroup(group).partitions().stream()
-                    .filter(each -> each.committedOffset().isPresent())
+            return admin.describeGroup(group).getPartitionsList().stream()
+                    .filter(each -> each.hasCommittedOffset())
                     .collect(
                             Collectors.toMap(
-                                    GroupDescription.Partition::partition,
+                                    AdminResults::topicPartition,
                                     each ->
                                             new CommittedOffset(
-                                                    each.committedOffset().getAsLong(),
-                                                    each.metadata())));
+                                                    each.getCommittedOffset(),
+                                                    each.getMetadata())));
         } catch (ClientException.Rejected e) {
-            if (e.reason().equals("UNKNOWN_GROUP")) {
+            if (e.reason().equals(ErrorReasons.UNKNOWN_GROUP)) {
                 return Map.of();
             }
             throw e;

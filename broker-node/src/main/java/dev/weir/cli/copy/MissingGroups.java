@@ -2,6 +2,7 @@
 package dev.weir.cli.copy;
 
 import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +27,7 @@ public final class MissingGroups {
     /// Records the group as missing if `failure` reports a lack of memory, and returns whether it
     /// does.
     public boolean addIfFull(String group, ClientException failure) {
-        if (!failure.reason().equals("GROUP_FULL")) {
+        if (!failure.reason().equals(ErrorReasons.GROUP_FULL)) {
             return false;
         }
         if (names.isEmpty()) {

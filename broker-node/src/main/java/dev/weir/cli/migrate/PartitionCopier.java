@@ -3,7 +3,9 @@ package dev.weir.cli.migrate;
 
 import dev.weir.cli.copy.CopiedBatches;
 import dev.weir.cli.copy.CopyErrors;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.OffsetPreservingWriter;
 import dev.weir.client.Reader;
 import dev.weir.client.ReaderConfig;
@@ -190,15 +192,18 @@ final class PartitionCopier implements Runnable {
     private void trim(TopicPartition partition, long start) {
         try {
             for (var deleted :
-                    weir.admin().deleteRecords(Map.of(partition, StartPosition.at(start)))) {
-                if (deleted.failure() != null) {
-                    throw deleted.failure();
+                    weir.admin()
+                            .deleteRecords(Map.of(partition, StartPosition.at(start)))
+                            .getPartitionsList()) {
+                var failure = AdminResults.failure(deleted);
+                if (failure != null) {
+                    throw failure;
                 }
             }
         } catch (ClientException.Rejected e) {
             // Records cannot be deleted from a compact-only topic. Each record before the source's
             // start offset has a newer record with its key, or none.
-            if (!e.reason().equals("POLICY_VIOLATION")) {
+            if (!e.reason().equals(ErrorReasons.POLICY_VIOLATION)) {
                 throw e;
             }
         }

@@ -2,6 +2,7 @@
 package dev.weir.cli.migrate;
 
 import dev.weir.client.ClientException;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.Reader;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
@@ -288,7 +289,7 @@ public final class PartitionVerifier {
                 }
                 add(batch.get().batch());
             } catch (ClientException.Rejected e) {
-                if (!e.reason().equals("OFFSET_OUT_OF_RANGE")) {
+                if (!e.reason().equals(ErrorReasons.OFFSET_OUT_OF_RANGE)) {
                     throw e;
                 }
                 // Retention deleted the records during the comparison.

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.migrate;
 
+import dev.weir.api.v1.ConfigEntry;
+import dev.weir.api.v1.TopicListing;
 import dev.weir.broker.kafka.KafkaUuids;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
-import dev.weir.client.ConfigValue;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicChange;
-import dev.weir.client.TopicListing;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
@@ -43,14 +44,17 @@ final class TopicMigrationPlanner {
     /// @throws MigrationException if an existing target topic is not a copy of the source topic
     List<TopicMigrationPlan> plan(Predicate<String> filter) {
         var sourceTopics = topics.all(filter);
-        var targetClusterId = UUID.fromString(weir.admin().serverInfo().clusterId());
+        var targetClusterId = UUID.fromString(weir.admin().serverInfo().getClusterId());
         if (source.clusterId().equals(KafkaUuids.toKafka(targetClusterId).toString())) {
             throw MigrationException.fatal("--from and --bootstrap are the same cluster");
         }
         var target =
-                weir.admin().listTopics(false).stream()
-                        .collect(Collectors.toMap(TopicListing::name, TopicListing::partitions));
-        var defaults = values(weir.admin().describeConfigs(new ConfigResource.Cluster()));
+                weir.admin().listTopics(false).getTopicsList().stream()
+                        .collect(
+                                Collectors.toMap(
+                                        TopicListing::getName, TopicListing::getPartitions));
+        var defaults =
+                values(weir.admin().describeConfigs(new ConfigResource.Cluster()).getConfigsList());
         return sourceTopics.stream()
                 .map(topic -> planTopic(topic, target.getOrDefault(topic.name(), 0), defaults))
                 .toList();
@@ -117,7 +121,7 @@ final class TopicMigrationPlanner {
             }
             return true;
         } catch (ClientException.Rejected e) {
-            if (e.reason().equals("INVALID_CONFIG")) {
+            if (e.reason().equals(ErrorReasons.INVALID_CONFIG)) {
                 return false;
             }
             throw e;
@@ -133,7 +137,7 @@ final class TopicMigrationPlanner {
             return;
         }
         var settings = new HashMap<>(topic.settings());
-        var target = values(admin.describeTopic(topic.name()).configs());
+        var target = values(admin.describeTopic(topic.name()).getTopic().getConfigsList());
         settings.entrySet().removeIf(each -> each.getValue().equals(target.get(each.getKey())));
         int partitions = topic.partitions() > topic.targetPartitions() ? topic.partitions() : 0;
         if (partitions > 0 || !settings.isEmpty()) {
@@ -144,7 +148,7 @@ final class TopicMigrationPlanner {
 
     /// Returns whether the topic is compacted in either cluster.
     boolean isCompacted(String topic) {
-        var target = values(weir.admin().describeTopic(topic).configs());
+        var target = values(weir.admin().describeTopic(topic).getTopic().getConfigsList());
         return target.getOrDefault("cleanup.policy", "").contains("compact")
                 || topics.all(topic::equals).stream()
                         .anyMatch(SourceTopicReader.Topic::isCompacted);
@@ -155,7 +159,8 @@ final class TopicMigrationPlanner {
         return topics.partitions(filter);
     }
 
-    private static Map<String, String> values(List<ConfigValue> configs) {
-        return configs.stream().collect(Collectors.toMap(ConfigValue::name, ConfigValue::value));
+    private static Map<String, String> values(List<ConfigEntry> configs) {
+        return configs.stream()
+                .collect(Collectors.toMap(ConfigEntry::getName, ConfigEntry::getValue));
     }
 }

@@ -5,6 +5,7 @@ import com.google.re2j.Pattern;
 
 import dev.weir.client.ClientException;
 import dev.weir.client.ConsumerConfig;
+import dev.weir.client.ErrorReasons;
 import dev.weir.client.FetchedBatch;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
@@ -112,7 +113,7 @@ final class ConsumeEndOffsets {
         try {
             return backend.committedOffsets(config.groupId(), targets.keySet());
         } catch (ClientException.Rejected e) {
-            if (e.reason().equals("UNSTABLE_OFFSET_COMMIT")) {
+            if (e.reason().equals(ErrorReasons.UNSTABLE_OFFSET_COMMIT)) {
                 return Map.of();
             }
             throw e;

@@ -4,6 +4,7 @@ package dev.weir.broker.resend;
 import dev.weir.broker.error.ApiError;
 import dev.weir.broker.error.ApiException;
 import dev.weir.broker.fetch.RecordSearchFilter;
+import dev.weir.broker.resend.wire.CleanupPolicyLookup;
 import dev.weir.client.ClientException;
 import dev.weir.client.Producer;
 import dev.weir.client.ProducerConfig;
@@ -157,7 +158,8 @@ public final class RecordResender implements AutoCloseable {
                 if (request.target != null) {
                     int partitions = client.admin().partitionsFor(request.target).size();
                     keylessPartition = request.source.partition() % partitions;
-                    isTargetCompacted = isCompacted(request.target);
+                    isTargetCompacted =
+                            CleanupPolicyLookup.isCompacted(client.admin(), request.target);
                 }
                 reader.assign(request.source, StartPosition.at(nextOffset));
                 while (canContinue() && !isOutOfTime()) {
@@ -182,15 +184,6 @@ public final class RecordResender implements AutoCloseable {
         private boolean isBlocked(Reader reader) {
             return reader.lastStableOffset(request.source).orElse(Long.MAX_VALUE) <= nextOffset
                     && nextOffset < reader.highWatermark(request.source).orElse(0);
-        }
-
-        /// A topic's description has its cleanup policy also without `DESCRIBE_CONFIGS`.
-        private boolean isCompacted(String topic) {
-            return client.admin().describeTopic(topic).configs().stream()
-                    .anyMatch(
-                            config ->
-                                    config.name().equals("cleanup.policy")
-                                            && config.value().contains("compact"));
         }
 
         private boolean canContinue() {

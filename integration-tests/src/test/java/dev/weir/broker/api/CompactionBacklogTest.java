@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
+import dev.weir.client.AdminResults;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
@@ -70,7 +71,8 @@ class CompactionBacklogTest {
                 var transactions = client.transactions("writer")) {
             createTable(client);
 
-            var topicId = client.admin().describeTopic("table").id();
+            var topicId =
+                    AdminResults.hex(client.admin().describeTopic("table").getTopic().getId());
             // The transaction holds compaction back until the segment is corrupt.
             transactions.run(
                     transaction -> {

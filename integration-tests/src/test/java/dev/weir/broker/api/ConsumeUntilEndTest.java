@@ -9,6 +9,7 @@ import dev.weir.api.v1.ConsumeStart;
 import dev.weir.api.v1.Subscription;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
+import dev.weir.client.AdminResults;
 import dev.weir.client.NewTopic;
 import dev.weir.client.Producer;
 import dev.weir.client.ProducerConfig;
@@ -71,7 +72,7 @@ class ConsumeUntilEndTest {
 
         assertThat(drain(stream)).isEmpty();
         assertThat(drain(open(start("later")))).containsExactlyInAnyOrder("b", "c");
-        assertThat(client.admin().describeGroup("later").members()).isEmpty();
+        assertThat(client.admin().describeGroup("later").getMembersList()).isEmpty();
     }
 
     @Test
@@ -196,7 +197,7 @@ class ConsumeUntilEndTest {
         stream.result(((ConsumeResponse) stream.next()).getDeliveryId());
 
         assertThat(drain(stream)).isEmpty();
-        assertThat(client.admin().listGroupOffsets("results", List.of()))
+        assertThat(AdminResults.offsets(client.admin().listGroupOffsets("results", List.of())))
                 .isEqualTo(Map.of(new TopicPartition("results", 0), 1L));
     }
 

@@ -4,10 +4,11 @@ package dev.weir.broker.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.api.v1.GroupListing;
 import dev.weir.broker.BrokerNode;
 import dev.weir.broker.TestCluster;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
-import dev.weir.client.GroupListing;
 import dev.weir.client.NewTopic;
 import dev.weir.client.StartPosition;
 import dev.weir.client.TopicPartition;
@@ -46,9 +47,9 @@ class GroupQueriesTest {
             assertUnknown(() -> admin.deleteGroup("nobody"));
             assertThat(admin.resetOffsets("nobody", List.of(PARTITION), StartPosition.LATEST, true))
                     .hasSize(1);
-            assertThat(admin.listGroups()).isEmpty();
+            assertThat(admin.listGroups().getGroupsList()).isEmpty();
 
-            assertThat(admin.listTopics(true)).hasSize(1);
+            assertThat(admin.listTopics(true).getTopicsList()).hasSize(1);
         }
     }
 
@@ -77,8 +78,8 @@ class GroupQueriesTest {
                             () -> {
                                 int count = 0;
                                 while (!isStopped.get()) {
-                                    assertThat(admin.listGroups())
-                                            .extracting(GroupListing::groupId)
+                                    assertThat(admin.listGroups().getGroupsList())
+                                            .extracting(GroupListing::getGroup)
                                             .isEqualTo(names);
                                     count++;
                                 }
@@ -95,11 +96,11 @@ class GroupQueriesTest {
             assertThat(names)
                     .allSatisfy(
                             name ->
-                                    assertThat(admin.describeGroup(name).partitions())
-                                            .extracting(each -> each.committedOffset())
+                                    assertThat(admin.describeGroup(name).getPartitionsList())
+                                            .extracting(each -> AdminResults.committedOffset(each))
                                             .containsExactly(OptionalLong.of(0)));
             names.forEach(admin::deleteGroup);
-            assertThat(admin.listGroups()).isEmpty();
+            assertThat(admin.listGroups().getGroupsList()).isEmpty();
         }
     }
 

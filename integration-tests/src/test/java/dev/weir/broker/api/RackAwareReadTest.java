@@ -13,6 +13,7 @@ import dev.weir.api.v1.Subscribe;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.net.ApiErrorMapper;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ConsumerRecord;
 import dev.weir.client.NewTopic;
 import dev.weir.client.Producer;
@@ -69,11 +70,17 @@ class RackAwareReadTest {
     /// the leader's id.
     private static int createTopic(String topic) throws InterruptedException {
         client.admin().createTopic(new NewTopic(topic, 1, 3, Map.of()), false);
-        return await("all replicas are in sync")
-                .until(
-                        () -> client.admin().describeTopic(topic).partitions().getFirst(),
-                        partition -> partition.leader().isPresent() && partition.isr().size() == 3)
-                .leader()
+        return AdminResults.leader(
+                        await("all replicas are in sync")
+                                .until(
+                                        () ->
+                                                client.admin()
+                                                        .describeTopic(topic)
+                                                        .getTopic()
+                                                        .getPartitions(0),
+                                        partition ->
+                                                partition.hasLeader()
+                                                        && partition.getIsrCount() == 3))
                 .getAsInt();
     }
 

@@ -16,6 +16,7 @@ import dev.weir.api.v1.Subscription;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.broker.security.Authorizer;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.IsolationLevel;
@@ -235,7 +236,8 @@ class ReadIsolationTest {
             assertThat(consumer.poll(Duration.ofSeconds(60))).hasSize(1);
             consumer.commitSync();
         }
-        assertThat(client.admin().describeGroup("java").partitions().getFirst().lag()).hasValue(0);
+        assertThat(AdminResults.lag(client.admin().describeGroup("java").getPartitions(0)))
+                .hasValue(0);
 
         var start =
                 ConsumeStart.newBuilder()
@@ -497,19 +499,17 @@ class ReadIsolationTest {
     }
 
     private static long committedOffset(String group) {
-        return client.admin()
-                .describeGroup(group)
-                .partitions()
-                .getFirst()
-                .committedOffset()
+        return AdminResults.committedOffset(client.admin().describeGroup(group).getPartitions(0))
                 .orElse(-1);
     }
 
     private static Path firstSegmentOfLeader(TopicPartition partition) {
-        var topic = client.admin().describeTopic(partition.topic());
-        var id = topic.id().replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5");
+        var topic = client.admin().describeTopic(partition.topic()).getTopic();
+        var id =
+                AdminResults.hex(topic.getId())
+                        .replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5");
         return directory
-                .resolve("node-" + topic.partitions().getFirst().leader().orElseThrow())
+                .resolve("node-" + AdminResults.leader(topic.getPartitions(0)).orElseThrow())
                 .resolve(id + "-0")
                 .resolve("00000000000000000000.log");
     }

@@ -10,20 +10,21 @@ import dev.weir.api.v1.DecommissionNodeResponse;
 import dev.weir.api.v1.DecommissionStage;
 import dev.weir.api.v1.DescribeTopicRequest;
 import dev.weir.api.v1.MetadataServiceGrpc;
+import dev.weir.api.v1.PartitionDescription;
+import dev.weir.api.v1.QuorumVoter;
 import dev.weir.api.v1.ReassignmentServiceGrpc;
 import dev.weir.api.v1.ReassignmentState;
+import dev.weir.api.v1.ReplicaUsage;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.error.ErrorReason;
 import dev.weir.client.Admin;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
-import dev.weir.client.QuorumDescription;
 import dev.weir.client.ReassignmentAdmin;
-import dev.weir.client.ReplicaUsage;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.Await;
@@ -117,8 +118,8 @@ class ReassignmentApiTest {
         admin.alterConfigs(new ConfigResource.Cluster(), Map.of(), List.of(key));
     }
 
-    private static List<TopicDescription.Partition> partitions(String topic) {
-        return admin.describeTopic(topic).partitions();
+    private static List<PartitionDescription> partitions(String topic) {
+        return admin.describeTopic(topic).getTopic().getPartitionsList();
     }
 
     private static void assertRejected(ThrowingCallable call, ErrorReason reason, String message) {
@@ -130,15 +131,13 @@ class ReassignmentApiTest {
     }
 
     private static List<Integer> voters() {
-        return admin.describeQuorum().voters().stream()
-                .map(QuorumDescription.Voter::nodeId)
-                .toList();
+        return admin.describeQuorum().getVotersList().stream().map(QuorumVoter::getNodeId).toList();
     }
 
     private static boolean contains(List<ReplicaUsage> replicas, ReplicaUsage replica) {
         return replicas.stream()
-                .filter(each -> each.partition() == replica.partition())
-                .anyMatch(each -> each.nodeId() == replica.nodeId());
+                .filter(each -> each.getPartition() == replica.getPartition())
+                .anyMatch(each -> each.getNodeId() == replica.getNodeId());
     }
 
     private static boolean isComplete(DecommissionNodeResponse response) {
@@ -165,12 +164,12 @@ class ReassignmentApiTest {
         awaitCompletion();
 
         assertThat(partitions(TOPIC))
-                .filteredOn(partition -> partition.isr().contains(4))
+                .filteredOn(partition -> partition.getIsrList().contains(4))
                 .hasSize(PARTITIONS * 3 / 4);
         assertThat(partitions(TOPIC))
-                .filteredOn(partition -> partition.leader().orElse(0) == 4)
+                .filteredOn(partition -> partition.getLeader() == 4)
                 .hasSize(PARTITIONS / 4);
-        assertThat(reassignments.balance(true).getTotalPartitions()).isZero();
+        assertThat(reassignments.balance(true).getPlan().getTotalPartitions()).isZero();
     }
 
     @Test
@@ -211,18 +210,23 @@ class ReassignmentApiTest {
     @Order(4)
     void changesTheReplicationFactorAndThePreferredLeader() {
         create("small", 1, 1);
-        assertThat(reassignments.changeReplicationFactor("small", 2, true).getTotalPartitions())
+        assertThat(
+                        reassignments
+                                .changeReplicationFactor("small", 2, true)
+                                .getPlan()
+                                .getTotalPartitions())
                 .isOne();
         assertThat(reassignments.list().getReassignmentsList()).isEmpty();
 
         reassignments.changeReplicationFactor("small", 2, false);
         awaitCompletion();
-        var reversed = partitions("small").getFirst().isr().reversed();
+        var reversed = partitions("small").getFirst().getIsrList().reversed();
         reassignments.reassign(Map.of(new TopicPartition("small", 0), reversed), false);
         cluster.awaitMetadataSync();
 
         assertThat(reversed).hasSize(2);
-        assertThat(partitions("small").getFirst().leader()).hasValue(reversed.getFirst());
+        assertThat(AdminResults.leader(partitions("small").getFirst()))
+                .hasValue(reversed.getFirst());
         admin.deleteTopic("small");
     }
 
@@ -239,7 +243,7 @@ class ReassignmentApiTest {
         reset(THROTTLE);
         awaitCompletion();
         assertThat(reassignments.list().getNodesList()).isEmpty();
-        assertThat(partitions(TOPIC)).anyMatch(partition -> partition.leader().orElse(0) == 4);
+        assertThat(partitions(TOPIC)).anyMatch(partition -> partition.getLeader() == 4);
     }
 
     /// Cruise Control issue 664: a reassignment whose target died hung forever.
@@ -280,7 +284,7 @@ class ReassignmentApiTest {
         reassignments.reassign(Map.of(second, List.of(3)), false);
         awaitCompletion();
         assertThat(partitions("single"))
-                .extracting(TopicDescription.Partition::replicas)
+                .extracting(PartitionDescription::getReplicasList)
                 .containsExactly(List.of(2), List.of(3));
     }
 
@@ -300,14 +304,14 @@ class ReassignmentApiTest {
         admin.deleteTopic("stranded");
         admin.deleteTopic("single");
         await(() -> reassignments.decommission(5, false), ReassignmentApiTest::isComplete);
-        await(admin::describeCluster, description -> description.brokers().size() == 4);
+        await(admin::describeCluster, description -> description.getBrokersCount() == 4);
         assertThat(isComplete(reassignments.decommission(5, false))).isTrue();
     }
 
     @Test
     @Order(8)
     void voterServesItsOwnDecommissionAndCopiesThePlannedBytes() {
-        var before = admin.describeReplicas(TOPIC);
+        var before = admin.describeReplicas(TOPIC).getReplicasList();
         var planned = reassignments.decommission(1, true);
         assertThat(planned.getStage()).isEqualTo(DecommissionStage.DECOMMISSION_STAGE_NOT_STARTED);
         assertThat(planned.getTargetVotersList()).containsExactly(2, 3, 4);
@@ -322,9 +326,9 @@ class ReassignmentApiTest {
 
         cluster.awaitMetadataSync();
         long copiedBytes =
-                admin.describeReplicas(TOPIC).stream()
+                admin.describeReplicas(TOPIC).getReplicasList().stream()
                         .filter(replica -> !contains(before, replica))
-                        .mapToLong(ReplicaUsage::sizeBytes)
+                        .mapToLong(ReplicaUsage::getSizeBytes)
                         .sum();
         assertThat(planned.getPlan().getTotalBytes())
                 .isPositive()
@@ -354,13 +358,13 @@ class ReassignmentApiTest {
 
         cluster.stop(1);
 
-        await(admin::describeCluster, description -> description.brokers().size() == 3);
+        await(admin::describeCluster, description -> description.getBrokersCount() == 3);
         assertThatThrownBy(() -> cluster.start(1))
                 .hasMessageContaining("node 1 was decommissioned");
         assertThat(partitions(TOPIC))
                 .allSatisfy(
                         partition ->
-                                assertThat(partition.highWatermark())
+                                assertThat(AdminResults.highWatermark(partition))
                                         .hasValue(RECORDS_PER_PARTITION));
     }
 
@@ -377,7 +381,7 @@ class ReassignmentApiTest {
         awaitCompletion();
         admin.alterConfigs(new ConfigResource.Broker(7), Map.of(THROTTLE, "1000"), List.of());
         reassignments.reassign(Map.of(partition, List.of(2, 7)), false);
-        await(() -> partitions("moving").getFirst().isr(), isr -> isr.contains(2));
+        await(() -> partitions("moving").getFirst().getIsrList(), isr -> isr.contains(2));
 
         cluster.stop(6);
 
@@ -388,7 +392,7 @@ class ReassignmentApiTest {
         var response = reassignments.cancelAll();
         assertThat(response.getSkippedPartitions()).isOne();
         assertThat(response.getWarningsList()).singleElement().asString().contains("moving-0");
-        assertThat(partitions("moving").getFirst().leader()).hasValue(2);
+        assertThat(AdminResults.leader(partitions("moving").getFirst())).hasValue(2);
     }
 
     @Test

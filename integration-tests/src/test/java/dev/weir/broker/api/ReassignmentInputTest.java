@@ -145,7 +145,7 @@ class ReassignmentInputTest {
 
     @Test
     void balanceOfOneNodeReportsItsDiskAndChangesNothing() {
-        var plan = admin.balance(false);
+        var plan = admin.balance(false).getPlan();
 
         assertThat(plan.getTotalPartitions()).isZero();
         assertThat(plan.getNodes(0).getDisks(0).getTotalBytes()).isPositive();

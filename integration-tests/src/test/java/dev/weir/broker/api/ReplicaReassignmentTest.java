@@ -3,8 +3,10 @@ package dev.weir.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.PartitionDescription;
 import dev.weir.broker.TestCluster;
 import dev.weir.client.Admin;
+import dev.weir.client.AdminResults;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.ConsumerRecord;
@@ -13,7 +15,6 @@ import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.common.TopicIdPartition;
@@ -110,10 +111,10 @@ class ReplicaReassignmentTest {
         admin.reassignments().reassign(Map.of(partition, List.of(2)), false);
         await(() -> metric(1, "weir_replication_catchup_sent_bytes_total") > sentBefore);
         fill(partition, 1);
-        assertThat(describe(partition).isr()).containsExactly(1);
+        assertThat(describe(partition).getIsrList()).containsExactly(1);
 
         admin.alterConfigs(new ConfigResource.Broker(1), Map.of(), List.of(key));
-        await(() -> describe(partition).replicas().equals(List.of(2)));
+        await(() -> describe(partition).getReplicasList().equals(List.of(2)));
     }
 
     @Test
@@ -265,15 +266,18 @@ class ReplicaReassignmentTest {
     private static void reassign(Map<TopicPartition, List<Integer>> targets) {
         admin.reassignments().reassign(targets, false);
         targets.forEach(
-                (partition, target) -> await(() -> describe(partition).replicas().equals(target)));
+                (partition, target) ->
+                        await(() -> describe(partition).getReplicasList().equals(target)));
     }
 
-    private static TopicDescription.Partition describe(TopicPartition partition) {
-        return admin.describeTopic(partition.topic()).partitions().get(partition.partition());
+    private static PartitionDescription describe(TopicPartition partition) {
+        return admin.describeTopic(partition.topic())
+                .getTopic()
+                .getPartitions(partition.partition());
     }
 
     private static boolean hasFiles(int node, TopicPartition partition) {
-        var hex = admin.describeTopic(partition.topic()).id();
+        var hex = AdminResults.hex(admin.describeTopic(partition.topic()).getTopic().getId());
         var topicId =
                 new UUID(
                         HexFormat.fromHexDigitsToLong(hex, 0, 16),

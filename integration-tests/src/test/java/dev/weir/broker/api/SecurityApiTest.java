@@ -84,7 +84,7 @@ class SecurityApiTest {
     }
 
     private static List<String> history(String text) {
-        return client.admin().listChanges(text, 100).stream()
+        return client.admin().listChanges(text, 100).getChangesList().stream()
                 .map(change -> change.getText())
                 .toList()
                 .reversed();

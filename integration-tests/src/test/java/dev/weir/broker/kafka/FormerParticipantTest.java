@@ -6,10 +6,10 @@ import static dev.weir.testkit.Await.await;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.weir.api.v1.PartitionDescription;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.broker.group.GroupCoordinator;
-import dev.weir.client.TopicDescription;
 import dev.weir.client.WeirClient;
 import dev.weir.log.sim.DiskFault;
 import dev.weir.log.sim.SimulatedDisk;
@@ -120,11 +120,11 @@ class FormerParticipantTest {
         var followers = cluster.runningIds().stream().filter(id -> id > 4).toList();
         followers.forEach(id -> disks.get(id - 1).inject(_ -> new DiskFault.IoError()));
         write.run();
-        await().until(() -> describe(topic, partition).isr().equals(List.of(4)));
+        await().until(() -> describe(topic, partition).getIsrList().equals(List.of(4)));
         followers.forEach(cluster::stop);
         cluster.stop(4);
         cluster.start(4);
-        await().until(() -> describe(topic, partition).leader().isPresent());
+        await().until(() -> describe(topic, partition).hasLeader());
     }
 
     @Test
@@ -138,14 +138,14 @@ class FormerParticipantTest {
             cluster.stop(5);
             cluster.stop(4);
             cluster.start(4);
-            await().until(() -> describe("rare", 0).leader().isPresent());
+            await().until(() -> describe("rare", 0).hasLeader());
 
             checkRestartAfterACommit(producer);
         }
     }
 
-    private TopicDescription.Partition describe(String topic, int partition) {
-        return client.admin().describeTopic(topic).partitions().get(partition);
+    private PartitionDescription describe(String topic, int partition) {
+        return client.admin().describeTopic(topic).getTopic().getPartitions(partition);
     }
 
     private void checkRestartAfterACommit(KafkaProducer<String, String> producer) {
@@ -163,6 +163,7 @@ class FormerParticipantTest {
                                 client
                                         .admin()
                                         .describeTransaction("app")
+                                        .getTransaction()
                                         .getParticipantsList()
                                         .stream()
                                         .noneMatch(each -> each.getUnacknowledged()));

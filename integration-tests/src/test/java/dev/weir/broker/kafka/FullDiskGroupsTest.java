@@ -7,9 +7,10 @@ import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.api.v1.PartitionDescription;
 import dev.weir.broker.TestCluster;
 import dev.weir.broker.coordinator.CoordinatorTopic;
-import dev.weir.client.TopicDescription;
+import dev.weir.client.AdminResults;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
 import dev.weir.log.disk.ReservedSpaceDisk;
@@ -128,10 +129,11 @@ class FullDiskGroupsTest {
         assertThat(commit(LIGHT, own, 1)).isEqualTo(Errors.NONE);
         assertThat(commit(2, other, PARTITIONS)).isEqualTo(Errors.NONE);
 
-        await("the follower is out of sync").until(() -> !partitionOf(other).isr().contains(1));
+        await("the follower is out of sync")
+                .until(() -> !partitionOf(other).getIsrList().contains(1));
         assertThat(commit(LIGHT, own, 1)).isEqualTo(Errors.NONE);
         disks.getFirst().limitTo(CAPACITY_BYTES);
-        await("the follower is in sync").until(() -> partitionOf(other).isr().contains(1));
+        await("the follower is in sync").until(() -> partitionOf(other).getIsrList().contains(1));
     }
 
     @Test
@@ -141,7 +143,7 @@ class FullDiskGroupsTest {
         var groups =
                 IntStream.range(0, 600)
                         .mapToObj(i -> "group-" + i)
-                        .filter(group -> partitionOf(group).leader().orElseThrow() == 3)
+                        .filter(group -> AdminResults.leader(partitionOf(group)).orElseThrow() == 3)
                         .iterator();
         // One full follower limits nobody, because the minimum ISR does not need it.
         for (int i = 0; i < 15; i++) {
@@ -200,23 +202,23 @@ class FullDiskGroupsTest {
                 SegmentFileNames.PREALLOCATED);
     }
 
-    private TopicDescription.Partition partitionOf(String group) {
+    private PartitionDescription partitionOf(String group) {
         return client.admin()
                 .describeTopic(OFFSETS_TOPIC.name())
-                .partitions()
-                .get(CoordinatorTopic.partitionOf(group, OFFSETS_TOPIC.partitionCount()));
+                .getTopic()
+                .getPartitions(CoordinatorTopic.partitionOf(group, OFFSETS_TOPIC.partitionCount()));
     }
 
     private String groupLedBy(int node) {
         return IntStream.range(0, 100)
                 .mapToObj(i -> "group-" + i)
-                .filter(group -> partitionOf(group).leader().orElseThrow() == node)
+                .filter(group -> AdminResults.leader(partitionOf(group)).orElseThrow() == node)
                 .findFirst()
                 .orElseThrow();
     }
 
     private RawKafkaClient connect(int owner, String group) {
-        var coordinator = cluster.node(partitionOf(group).leader().orElseThrow());
+        var coordinator = cluster.node(AdminResults.leader(partitionOf(group)).orElseThrow());
         return new RawKafkaClient(coordinator.port(), InetAddress.ofLiteral("127.0.0." + owner));
     }
 

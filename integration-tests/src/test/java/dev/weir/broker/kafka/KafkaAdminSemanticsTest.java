@@ -145,7 +145,7 @@ class KafkaAdminSemanticsTest {
         assertThatThrownBy(deletion::get).hasCauseInstanceOf(OffsetOutOfRangeException.class);
         try (var weir = WeirClient.connect(bootstrap)) {
             assertThat(
-                            weir.admin().listChanges("together", 100).stream()
+                            weir.admin().listChanges("together", 100).getChangesList().stream()
                                     .map(change -> change.getMetadataOffset())
                                     .distinct())
                     .as("metadata changes: the creation and one deletion")

@@ -47,10 +47,9 @@ class KafkaGatewayFailoverTest {
                 leader =
                         client.admin()
                                 .describeTopic("orders")
-                                .partitions()
-                                .getFirst()
-                                .replicas()
-                                .getFirst();
+                                .getTopic()
+                                .getPartitions(0)
+                                .getReplicas(0);
             }
             int gateway = cluster.node(leader % 3 + 1).port();
             try (var raw = new RawKafkaClient(gateway);

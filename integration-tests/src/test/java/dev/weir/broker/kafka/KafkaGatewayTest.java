@@ -155,9 +155,10 @@ class KafkaGatewayTest {
                     .get();
             cluster.awaitMetadataSync();
 
-            var partitions = client.admin().describeTopic("assigned").partitions();
-            assertThat(partitions.getFirst().replicas()).containsExactlyInAnyOrder(1, 2, 3);
-            assertThat(partitions.getLast().replicas()).containsExactly(3, 2, 1);
+            var partitions =
+                    client.admin().describeTopic("assigned").getTopic().getPartitionsList();
+            assertThat(partitions.getFirst().getReplicasList()).containsExactlyInAnyOrder(1, 2, 3);
+            assertThat(partitions.getLast().getReplicasList()).containsExactly(3, 2, 1);
             assertThat(admin.listPartitionReassignments().reassignments().get()).isEmpty();
         }
     }
@@ -225,8 +226,8 @@ class KafkaGatewayTest {
     private static ProduceRequestData createTopic(String topic, int acks) {
         client.admin().createTopic(new NewTopic(topic, 3, 1, Map.of()), false);
         cluster.awaitMetadataSync();
-        assertThat(client.admin().describeTopic(topic).partitions())
-                .flatExtracting(partition -> partition.replicas())
+        assertThat(client.admin().describeTopic(topic).getTopic().getPartitionsList())
+                .flatExtracting(partition -> partition.getReplicasList())
                 .containsExactlyInAnyOrder(1, 2, 3);
         assertThat(endOffsets(topic)).as("the leaders are ready").containsOnly(0L);
         return produce(topic, acks);

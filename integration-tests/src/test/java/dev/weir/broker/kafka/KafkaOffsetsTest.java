@@ -59,7 +59,12 @@ class KafkaOffsetsTest {
                 var record = new ProducerRecord<>(RECORDS.topic(), 0, START_MS + time, "k", "v");
                 producer.send(record).get();
             }
-            epoch = client.admin().describeTopic(RECORDS.topic()).partitions().get(0).leaderEpoch();
+            epoch =
+                    client.admin()
+                            .describeTopic(RECORDS.topic())
+                            .getTopic()
+                            .getPartitions(0)
+                            .getLeaderEpoch();
         }
     }
 

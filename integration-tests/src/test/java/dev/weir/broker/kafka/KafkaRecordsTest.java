@@ -6,6 +6,7 @@ import static dev.weir.testkit.Await.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
+import dev.weir.client.AdminResults;
 import dev.weir.client.NewTopic;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
@@ -153,7 +154,8 @@ class KafkaRecordsTest {
         var topic = "near";
         client.admin().createTopic(new NewTopic(topic, 1, 3, Map.of()), false);
         int leader =
-                client.admin().describeTopic(topic).partitions().getFirst().leader().orElseThrow();
+                AdminResults.leader(client.admin().describeTopic(topic).getTopic().getPartitions(0))
+                        .orElseThrow();
         int rackNode = leader % 3 + 1;
         KafkaClientTestUtils.produce(bootstrap, topic, 10, Map.of());
         var config =
@@ -221,7 +223,8 @@ class KafkaRecordsTest {
 
     private static int createWithLeader(String topic) {
         client.admin().createTopic(new NewTopic(topic, 1, 3, Map.of()), false);
-        return client.admin().describeTopic(topic).partitions().getFirst().leader().orElseThrow();
+        return AdminResults.leader(client.admin().describeTopic(topic).getTopic().getPartitions(0))
+                .orElseThrow();
     }
 
     private static String followerRack(int leader) {

@@ -6,6 +6,7 @@ import static dev.weir.testkit.Await.repeatUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.TestCluster;
+import dev.weir.client.AdminResults;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
@@ -50,11 +51,11 @@ class LeaderChangeTest {
             try (var client = WeirClient.connect(addresses)) {
                 client.admin().createTopic(new NewTopic(IDLE.topic(), 1, 3, Map.of()), false);
                 leader =
-                        client.admin()
-                                .describeTopic(IDLE.topic())
-                                .partitions()
-                                .getFirst()
-                                .leader()
+                        AdminResults.leader(
+                                        client.admin()
+                                                .describeTopic(IDLE.topic())
+                                                .getTopic()
+                                                .getPartitions(0))
                                 .orElseThrow();
             }
             // With this setting, the consumer fails if its position is out of range.

@@ -232,7 +232,7 @@ class MetadataAuthorizationTest {
 
         try (var fresh = WeirClient.connect(node.address())) {
             produce(fresh);
-            assertThat(fresh.admin().describeCluster().brokers()).hasSize(1);
+            assertThat(fresh.admin().describeCluster().getBrokersList()).hasSize(1);
             assertThat(fresh.admin().metadata(OptionalLong.empty()).getImage().getTopicsList())
                     .isNotEmpty();
             assertThatThrownBy(() -> fresh.admin().describeCluster(true))
@@ -316,7 +316,9 @@ class MetadataAuthorizationTest {
     }
 
     private static List<String> topicNames() {
-        return client.admin().listTopics(false).stream().map(topic -> topic.name()).toList();
+        return client.admin().listTopics(false).getTopicsList().stream()
+                .map(topic -> topic.getName())
+                .toList();
     }
 
     private static MetadataResponseData metadata(List<MetadataRequestTopic> topics) {

@@ -12,6 +12,7 @@ import dev.weir.api.v1.ReadResponse;
 import dev.weir.api.v1.StartPosition;
 import dev.weir.api.v1.TopicRef;
 import dev.weir.broker.TestCluster;
+import dev.weir.client.AdminResults;
 import dev.weir.client.NewTopic;
 import dev.weir.client.WeirClient;
 import dev.weir.kafka.KafkaApi;
@@ -127,7 +128,7 @@ class ReplacedLeaderTest {
     }
 
     private OptionalInt leader() {
-        return client.admin().describeTopic(TOPIC).partitions().getFirst().leader();
+        return AdminResults.leader(client.admin().describeTopic(TOPIC).getTopic().getPartitions(0));
     }
 
     /// Retries, because a query can time out on a busy machine.

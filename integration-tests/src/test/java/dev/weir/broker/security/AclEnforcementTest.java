@@ -4,21 +4,21 @@ package dev.weir.broker.security;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.ConsumeRequest;
 import dev.weir.api.v1.GroupServiceGrpc;
 import dev.weir.api.v1.ListAuditEventsRequest;
 import dev.weir.api.v1.TopicImage;
+import dev.weir.api.v1.TopicListing;
 import dev.weir.api.v1.WatchMetadataResponse;
 import dev.weir.broker.api.TestApiClient;
 import dev.weir.cli.CliRunResult;
-import dev.weir.client.ConfigValue;
 import dev.weir.client.ConsumerConfig;
 import dev.weir.client.MetadataWatch;
 import dev.weir.client.ProducerConfig;
 import dev.weir.client.ProducerRecord;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.client.TopicListing;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.testkit.Await;
@@ -98,12 +98,12 @@ class AclEnforcementTest {
                 consumer.commitSync();
             }
             var admin = client.admin();
-            assertThat(admin.listTopics(true))
-                    .extracting(TopicListing::name)
+            assertThat(admin.listTopics(true).getTopicsList())
+                    .extracting(TopicListing::getName)
                     .containsExactly("java");
-            assertThat(admin.describeGroup("java").partitions()).hasSize(1);
-            assertThat(admin.describeTopic("java").configs())
-                    .extracting(ConfigValue::name)
+            assertThat(admin.describeGroup("java").getPartitionsList()).hasSize(1);
+            assertThat(admin.describeTopic("java").getTopic().getConfigsList())
+                    .extracting(ConfigEntry::getName)
                     .containsExactlyInAnyOrder("cleanup.policy", "max.message.bytes");
             admin.alterGroupOffsets("java", Map.of(new TopicPartition("java", 0), 0L));
             assertThatThrownBy(() -> produce(client, "hidden"))

@@ -101,7 +101,7 @@ class ConsoleOnClientPortTest {
 
         assertThat(response).startsWith("HTTP/1.1 200");
         try (var client = node.client()) {
-            assertThat(client.admin().listChanges("by-browser", 1).toString())
+            assertThat(client.admin().listChanges("by-browser", 1).getChangesList().toString())
                     .contains("admin", "127.0.3.7", "console");
         }
     }

@@ -18,6 +18,7 @@ import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestTransactionalProducer;
 import dev.weir.broker.coordinator.CoordinatorTopic;
 import dev.weir.cli.CliRunResult;
+import dev.weir.client.AdminResults;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 import dev.weir.record.EndMarker;
@@ -183,8 +184,12 @@ class TransactionClusterTest {
                             CliRunResult.of(
                                     "cluster elect-leaders --bootstrap 127.0.0.1:"
                                             + cluster.node(1).port());
-                    assertThat(client.admin().describeTopic("restarted").partitions())
-                            .anyMatch(each -> each.leader().orElse(-1) == 3);
+                    assertThat(
+                                    client.admin()
+                                            .describeTopic("restarted")
+                                            .getTopic()
+                                            .getPartitionsList())
+                            .anyMatch(each -> AdminResults.leader(each).orElse(-1) == 3);
                     assertThat(leaderOf(shardOf(coordinated.id()))).isEqualTo(3);
                 });
         for (int partition = 0; partition < 3; partition++) {
@@ -207,7 +212,7 @@ class TransactionClusterTest {
         assertThat(producer.end(true)).isTrue();
         awaitCommitted("damaged", 0, "committed");
         int follower = leaderOf(partition) == 2 ? 3 : 2;
-        var topicId = client.admin().describeTopic("damaged").id();
+        var topicId = AdminResults.hex(client.admin().describeTopic("damaged").getTopic().getId());
         var name = topicId.replaceFirst("(.{8})(.{4})(.{4})(.{4})(.{12})", "$1-$2-$3-$4-$5") + "-0";
         var data = directory.resolve("node-" + follower);
 
@@ -262,13 +267,11 @@ class TransactionClusterTest {
         var partitions =
                 client.admin()
                         .describeTopic(TransactionCoordinator.STATE_TOPIC.name())
-                        .partitions();
+                        .getTopic()
+                        .getPartitionsList();
         return IntStream.range(0, 1_000)
                 .mapToObj(n -> prefix + n)
-                .filter(
-                        id ->
-                                partitions.get(shardOf(id).partition()).replicas().getFirst()
-                                        == nodeId)
+                .filter(id -> partitions.get(shardOf(id).partition()).getReplicas(0) == nodeId)
                 .findFirst()
                 .orElseThrow();
     }
@@ -280,11 +283,11 @@ class TransactionClusterTest {
     }
 
     private static int leaderOf(TopicPartition partition) {
-        return client.admin()
-                .describeTopic(partition.topic())
-                .partitions()
-                .get(partition.partition())
-                .leader()
+        return AdminResults.leader(
+                        client.admin()
+                                .describeTopic(partition.topic())
+                                .getTopic()
+                                .getPartitions(partition.partition()))
                 .orElse(-1);
     }
 

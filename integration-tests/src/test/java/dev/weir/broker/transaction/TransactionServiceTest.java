@@ -68,7 +68,7 @@ class TransactionServiceTest {
         assertThat(run("transaction list --output json").succeeded()).contains("[]");
         assertThat(run("transaction abort nobody").err())
                 .contains("UNKNOWN_TRANSACTIONAL_ID", "weir transaction list");
-        assertThat(client.admin().listTopics(true)).hasSize(1);
+        assertThat(client.admin().listTopics(true).getTopicsList()).hasSize(1);
     }
 
     @AfterAll

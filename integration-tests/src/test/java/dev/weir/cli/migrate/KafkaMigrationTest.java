@@ -12,6 +12,7 @@ import dev.weir.broker.TestCluster;
 import dev.weir.broker.TestNode;
 import dev.weir.broker.config.HostPort;
 import dev.weir.cli.copy.CopiedBatches;
+import dev.weir.client.AdminResults;
 import dev.weir.client.AlterMode;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
@@ -145,9 +146,9 @@ class KafkaMigrationTest {
             assertThat(reader.offsetFor(first, StartPosition.EARLIEST)).isEqualTo(30);
             assertThat(reader.offsetFor(first, StartPosition.LATEST)).isEqualTo(200);
         }
-        assertThat(targetClient.admin().describeGroup("readers").partitions())
+        assertThat(targetClient.admin().describeGroup("readers").getPartitionsList())
                 .singleElement()
-                .satisfies(each -> assertThat(each.committedOffset()).hasValue(70));
+                .satisfies(each -> assertThat(AdminResults.committedOffset(each)).hasValue(70));
     }
 
     @Test
@@ -269,8 +270,8 @@ class KafkaMigrationTest {
 
             assertThat(migration.verify().equal()).isEqualTo(20);
         }
-        assertThat(targetClient.admin().describeTopic("append-time").configs())
-                .anyMatch(config -> config.value().equals("LogAppendTime"));
+        assertThat(targetClient.admin().describeTopic("append-time").getTopic().getConfigsList())
+                .anyMatch(config -> config.getValue().equals("LogAppendTime"));
     }
 
     @Test

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+/// Whether [Admin#salvagePartition] only previews a salvage or carries it out.
+public enum SalvageMode {
+    /// Reports the expected result without changing anything.
+    PREVIEW,
+    /// Salvages the partition if all of its replicas are available.
+    EXECUTE,
+    /// Salvages the partition even if replicas are unavailable. Records that only those replicas
+    /// have are lost.
+    EXECUTE_IGNORING_UNAVAILABLE
+}

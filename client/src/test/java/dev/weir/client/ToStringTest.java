@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.weir.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.weir.record.Record;
+import dev.weir.record.RecordHeader;
+
+import org.junit.jupiter.api.Test;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.OptionalLong;
+
+/// Checks that the client's values are readable in a log, and reveal no contents or secrets.
+class ToStringTest {
+
+    private static final TopicPartition PARTITION = new TopicPartition("orders", 2);
+    private static final List<RecordHeader> HEADERS =
+            List.of(RecordHeader.ofUtf8("token", "secret"));
+
+    @Test
+    void producerRecordShowsSizesInsteadOfContents() {
+        assertThat(new ProducerRecord("orders", 2, null, new byte[5], HEADERS, 9L))
+                .hasToString(
+                        "ProducerRecord[topic=orders, partition=2, key=null, value=5 bytes,"
+                                + " headers=[token=6 bytes], timestampMs=9]");
+    }
+
+    @Test
+    void consumerRecordShowsSizesInsteadOfContents() {
+        var record = new Record(7, 9, null, ByteBuffer.allocate(8).position(3), HEADERS);
+
+        assertThat(ConsumerRecord.of(PARTITION, 1, record))
+                .hasToString(
+                        "ConsumerRecord[partition=orders-2, leaderEpoch=1, record=Record[offset=7,"
+                                + " timestampMs=9, key=null, value=5 bytes,"
+                                + " headers=[token=6 bytes]]]");
+    }
+
+    @Test
+    void valuesShowNoImplementationClassOrIdentityHash() {
+        List<Object> values =
+                List.of(
+                        ProducerConfig.DEFAULT,
+                        Partitioner.roundRobin(),
+                        ConsumerConfig.of("billing", "orders"),
+                        TransactionConfig.of("billing"),
+                        new TypedTopic<>("orders", Serde.STRING, Serde.BYTES),
+                        new Results.OffsetResetImpl(PARTITION, OptionalLong.empty(), 3, ""),
+                        new Results.ChunkImpl(ByteBuffer.allocate(4), 1, 0));
+
+        assertThat(values)
+                .allSatisfy(
+                        value ->
+                                assertThat(value.toString())
+                                        .doesNotContain("@", "$", "Impl", "java."));
+    }
+
+    @Test
+    void connectionConfigHidesPassword() {
+        var config =
+                ConnectionConfig.of("node:1")
+                        .withTls()
+                        .withCredentials(Credentials.password("alice", "secret"));
+
+        assertThat(config.toString()).contains("node:1").doesNotContain("secret");
+    }
+}
