@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker;
 
+import dev.weir.common.ExpectedFailure;
+
 import org.jspecify.annotations.Nullable;
 
 /// Thrown when a node cannot start. The message is a single line for the operator that states the
 /// cause and the remedy.
-public final class BrokerStartException extends RuntimeException {
+public final class BrokerStartException extends RuntimeException implements ExpectedFailure {
 
     private static final long serialVersionUID = 1L;
 

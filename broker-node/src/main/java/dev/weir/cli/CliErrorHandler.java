@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.broker.BrokerStartException;
-import dev.weir.broker.config.ConfigException;
 import dev.weir.broker.config.TextEscaper;
-import dev.weir.cli.backup.BackupException;
-import dev.weir.cli.migrate.MigrationException;
 import dev.weir.client.ClientException;
 import dev.weir.client.tls.TlsException;
-import dev.weir.log.LogException;
-import dev.weir.metadata.MetadataException;
-import dev.weir.replica.storage.StorageException;
+import dev.weir.common.ExpectedFailure;
 
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
@@ -83,15 +77,7 @@ final class CliErrorHandler {
     /// Returns the message to show for `e`, without the "error: " prefix.
     static String describe(Throwable e) {
         return switch (e) {
-            case CommandFailedException failure -> text(failure);
-            case ConfigException failure -> text(failure);
-            case BrokerStartException failure -> text(failure);
-            case StorageException failure -> text(failure);
-            case MetadataException failure -> text(failure);
-            case LogException failure -> text(failure);
-            case MigrationException failure -> text(failure);
-            case BackupException failure -> text(failure);
-            case TlsException failure -> text(failure);
+            case ExpectedFailure _, TlsException _ -> text(e);
             case ClientException failure -> text(failure) + " (" + failure.reason() + ")";
             case UncheckedIOException failure ->
                     describeIo(Objects.requireNonNull(failure.getCause()));

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.common.ExpectedFailure;
+
 import org.jspecify.annotations.Nullable;
 
 /// Thrown when a CLI command fails in an expected way. The message is the single line shown to the
 /// user. It states the cause and the remedy, and must not contain control characters from external
 /// text.
-final class CommandFailedException extends RuntimeException {
+final class CommandFailedException extends RuntimeException implements ExpectedFailure {
 
     private static final long serialVersionUID = 1L;
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log;
 
+import dev.weir.common.ExpectedFailure;
+
 import org.jspecify.annotations.Nullable;
 
 import java.nio.file.Path;
@@ -12,7 +14,7 @@ import java.util.OptionalLong;
 /// These exceptions are unchecked because only the code that owns the partition can handle them.
 /// Conditions that are normal in a healthy cluster, such as a stale epoch, an offset out of range
 /// or a duplicate batch, are returned as results instead.
-public abstract sealed class LogException extends RuntimeException {
+public abstract sealed class LogException extends RuntimeException implements ExpectedFailure {
 
     private static final long serialVersionUID = 1L;
 

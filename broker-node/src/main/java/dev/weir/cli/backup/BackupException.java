@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.backup;
 
+import dev.weir.common.ExpectedFailure;
+
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 
 /// Thrown when a backup cannot be created, verified or restored. The message is one line with the
 /// cause and the remedy.
-public final class BackupException extends RuntimeException {
+public final class BackupException extends RuntimeException implements ExpectedFailure {
     private static final long serialVersionUID = 1;
 
     BackupException(String message) {

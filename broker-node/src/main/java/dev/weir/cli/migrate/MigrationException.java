@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli.migrate;
 
+import dev.weir.common.ExpectedFailure;
+
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
@@ -11,7 +13,7 @@ import java.nio.file.NoSuchFileException;
 
 /// Thrown when a migration step fails, for example because the source cluster is unavailable,
 /// rejects a request or differs from the target. The message is one line.
-public final class MigrationException extends RuntimeException {
+public final class MigrationException extends RuntimeException implements ExpectedFailure {
 
     private static final long serialVersionUID = 1;
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.config;
 
+import dev.weir.common.ExpectedFailure;
+
 /// Thrown when a node's configuration is invalid or cannot be read. The message is one line for the
 /// operator, with the file, line and key where known, the cause, and the remedy. Text from the file
 /// is escaped.
-public final class ConfigException extends RuntimeException {
+public final class ConfigException extends RuntimeException implements ExpectedFailure {
 
     private static final long serialVersionUID = 1L;
 
