@@ -8,8 +8,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import dev.weir.cli.backup.core.BackupManifest;
 import dev.weir.cli.backup.core.BackupSegment;
 import dev.weir.log.checkpoint.ChecksummedFrame;
-import dev.weir.metadata.QuorumException;
-import dev.weir.metadata.identity.AtomicFile;
+import dev.weir.metadata.identity.DurableFiles;
 import dev.weir.metadata.identity.PrivateDirectories;
 
 import org.jspecify.annotations.Nullable;
@@ -23,7 +22,6 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -64,12 +62,12 @@ public final class BackupDirectory implements AutoCloseable {
         try {
             if (Files.notExists(root)) {
                 PrivateDirectories.create(root);
-                AtomicFile.syncParent(root);
+                DurableFiles.syncParent(root);
             }
             requireBackupOrEmpty(root);
             return new BackupDirectory(
                     root, lock(root, FileChannel.open(root.resolve(LOCK), CREATE, WRITE), false));
-        } catch (IOException | QuorumException.Io e) {
+        } catch (IOException e) {
             throw BackupException.cannotWrite(root, e);
         }
     }
@@ -212,16 +210,15 @@ public final class BackupDirectory implements AutoCloseable {
         try {
             if (Files.exists(root.resolve(SEGMENTS))) {
                 // The names of new segment files must be durable before anything refers to them.
-                AtomicFile.syncDirectory(root.resolve(SEGMENTS));
-                AtomicFile.syncDirectory(root);
+                DurableFiles.syncDirectory(root.resolve(SEGMENTS));
+                DurableFiles.syncDirectory(root);
             }
-            AtomicFile.write(
+            DurableFiles.replace(
                     root.resolve(name),
                     ManifestCodec.encode(manifest),
                     PrivateDirectories.fileAttributes(root));
-        } catch (QuorumException.Io e) {
-            throw BackupException.cannotWrite(
-                    root.resolve(name), Objects.requireNonNullElse(e.getCause(), e));
+        } catch (IOException e) {
+            throw BackupException.cannotWrite(root.resolve(name), e);
         }
     }
 

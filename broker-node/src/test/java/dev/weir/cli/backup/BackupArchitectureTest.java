@@ -39,7 +39,7 @@ class BackupArchitectureTest {
         assertThat(
                         usersOf(
                                 "Files\\.(delete.*|move|copy|write.*|newOutputStream|newBufferedWriter|newByteChannel)"
-                                    + "|.*Channel\\.truncate|AtomicFile\\..*|(File|RandomAccessFile|FileOutputStream|FileWriter)\\..*"
+                                    + "|.*Channel\\.truncate|DurableFiles\\..*|(File|RandomAccessFile|FileOutputStream|FileWriter)\\..*"
                                     + "|StandardOpenOption\\.(CREATE|TRUNCATE_EXISTING|DELETE_ON_CLOSE)"))
                 .containsExactly("BackupDirectory");
         assertThat(usersOf("FileChannel\\.open"))
