@@ -7,7 +7,7 @@ import dev.weir.broker.limits.ResourceUsageRegistry;
 import dev.weir.broker.limits.SegmentMemory;
 import dev.weir.broker.limits.TopicMemory;
 import dev.weir.common.LimitUsage;
-import dev.weir.metadata.config.GroupConfigKeys;
+import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.SecurityImage;
 import dev.weir.metadata.image.TopicLimits;
@@ -81,7 +81,7 @@ record LimitWiring(
         return LimitUsage.ofCount(
                 "group-configs",
                 configs.groups().size(),
-                GroupConfigKeys.maxGroups(configs),
+                GroupConfigPolicy.maxGroups(configs),
                 "increase group.configs.max");
     }
 

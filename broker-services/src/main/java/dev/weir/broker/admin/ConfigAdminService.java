@@ -13,7 +13,7 @@ import dev.weir.broker.security.RequestedTopic;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.common.GroupIdValidator;
 import dev.weir.metadata.config.ConfigKeys;
-import dev.weir.metadata.config.GroupConfigKeys;
+import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.controller.core.CommandResult.Done;
 import dev.weir.metadata.controller.core.ControllerCommand;
 import dev.weir.metadata.image.ClusterImage;
@@ -100,7 +100,7 @@ public final class ConfigAdminService {
                         new ControllerCommand.ConfigTarget.OfScope(resolved), values, validateOnly);
         var image = metadata.image();
         if (resolved instanceof ConfigScope.Group group
-                && GroupConfigKeys.addsGroup(image.configs(), group, values)) {
+                && GroupConfigPolicy.addsGroup(image.configs(), group, values)) {
             return groupShare.addGroup(
                     image, caller, () -> submitter.submit(command, Done.class, caller));
         }

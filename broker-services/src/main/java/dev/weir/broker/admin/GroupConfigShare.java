@@ -10,7 +10,7 @@ import dev.weir.broker.security.Authorizer.Resource;
 import dev.weir.broker.security.RequestContext;
 import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
-import dev.weir.metadata.config.GroupConfigKeys;
+import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.image.ConfigsImage;
 
@@ -21,7 +21,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/// Divides [GroupConfigKeys#maxGroups] among users with a [FairShare]. A configuration has no
+/// Divides [GroupConfigPolicy#maxGroups] among users with a [FairShare]. A configuration has no
 /// stored owner, so it counts for every user that may alter it. Thread-safe.
 final class GroupConfigShare {
 
@@ -70,7 +70,7 @@ final class GroupConfigShare {
     }
 
     private static void requireRoom(Count count, ResourceOwner user, long added) {
-        var share = new FairShare(GroupConfigKeys.maxGroups(count.configs()));
+        var share = new FairShare(GroupConfigPolicy.maxGroups(count.configs()));
         share.add(user, count.alterable());
         share.add(ResourceOwner.SYSTEM, count.total() - count.alterable());
         if (!share.admits(user, added)) {

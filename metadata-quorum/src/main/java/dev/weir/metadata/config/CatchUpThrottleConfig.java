@@ -16,7 +16,7 @@ public final class CatchUpThrottleConfig {
     public static final long UNLIMITED = Long.MAX_VALUE;
 
     /// The lowest effective rate. Kafka's keys accept lower values, which are raised to this one.
-    public static final long MIN_BYTES_PER_SECOND = 1_000;
+    public static final long MIN_BYTES_PER_SECOND = ConfigKeys.MIN_CATCHUP_BYTES_PER_SECOND;
 
     private CatchUpThrottleConfig() {}
 

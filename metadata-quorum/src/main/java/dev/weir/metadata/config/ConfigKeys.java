@@ -30,6 +30,9 @@ public final class ConfigKeys {
     /// The value of [#TIMESTAMP_TYPE] with which the leader sets timestamps.
     public static final String LOG_APPEND_TIME = "LogAppendTime";
 
+    /// The lowest value of [#REPLICA_CATCHUP_BYTES_PER_SECOND].
+    public static final long MIN_CATCHUP_BYTES_PER_SECOND = 1_000;
+
     private static final int MIB = 1024 * 1024;
     private static final long DAY_MS = 24 * 60 * 60 * 1000L;
     private static final int MAX_DISPLAYED_LENGTH = 64;
@@ -358,8 +361,7 @@ public final class ConfigKeys {
     public static final ConfigKey REPLICA_CATCHUP_BYTES_PER_SECOND =
             new ConfigKey(
                     "replica.catchup.bytes.per.second",
-                    new ConfigKey.Type.WholeNumber(
-                            CatchUpThrottleConfig.MIN_BYTES_PER_SECOND, Long.MAX_VALUE),
+                    new ConfigKey.Type.WholeNumber(MIN_CATCHUP_BYTES_PER_SECOND, Long.MAX_VALUE),
                     "bytes/s",
                     "100000000",
                     false,

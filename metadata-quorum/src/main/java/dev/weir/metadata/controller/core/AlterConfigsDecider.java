@@ -6,6 +6,7 @@ import static dev.weir.metadata.record.FeatureLevelSet.GROUP_CONFIGS_LEVEL;
 import dev.weir.metadata.common.ConfigScope;
 import dev.weir.metadata.config.ConfigKeys;
 import dev.weir.metadata.config.GroupConfigKeys;
+import dev.weir.metadata.config.GroupConfigPolicy;
 import dev.weir.metadata.config.TopicDefaults;
 import dev.weir.metadata.config.TopicReplicationConfig;
 import dev.weir.metadata.controller.core.CommandRejection.Code;
@@ -40,13 +41,13 @@ final class AlterConfigsDecider {
 
     private AlterConfigsDecider() {}
 
-    /// @param isBySuperUser whether the author may exceed [GroupConfigKeys#maxGroups]
+    /// @param isBySuperUser whether the author may exceed [GroupConfigPolicy#maxGroups]
     static ControllerDecision decide(
             AlterConfigs command, boolean isBySuperUser, DecisionContext context) {
         if (!isBySuperUser && exceedsGroupLimit(command, context.image())) {
             return ControllerDecision.reject(
                     Code.INVALID_CONFIG,
-                    GroupConfigKeys.maxGroups(context.image().configs())
+                    GroupConfigPolicy.maxGroups(context.image().configs())
                             + " groups already have a configuration; delete the values of groups"
                             + " that are no longer used, or increase group.configs.max");
         }
@@ -74,7 +75,7 @@ final class AlterConfigsDecider {
         var error = validate(scope, command.changes(), context);
         if (error.isEmpty() && scope instanceof ConfigScope.Group group) {
             error =
-                    GroupConfigKeys.findConflict(
+                    GroupConfigPolicy.findConflict(
                             context.image().configs(), group, command.changes());
         }
         if (error.isPresent()) {
@@ -92,8 +93,8 @@ final class AlterConfigsDecider {
 
     private static boolean exceedsGroupLimit(AlterConfigs command, ClusterImage image) {
         return command.target() instanceof ConfigTarget.OfScope(ConfigScope.Group group)
-                && GroupConfigKeys.addsGroup(image.configs(), group, command.changes())
-                && image.configs().groups().size() >= GroupConfigKeys.maxGroups(image.configs());
+                && GroupConfigPolicy.addsGroup(image.configs(), group, command.changes())
+                && image.configs().groups().size() >= GroupConfigPolicy.maxGroups(image.configs());
     }
 
     private static Optional<ControllerDecision> checkScopeExists(
