@@ -40,7 +40,7 @@ public final class TransactionOutcomes {
         private final Map<Long, NavigableMap<Long, Long>> endOffsets = new HashMap<>();
 
         void add(long producerId, long fromOffset, long toOffset) {
-            endOffsets.computeIfAbsent(producerId, _ -> new TreeMap<>()).put(fromOffset, toOffset);
+            endOffsets.computeIfAbsent(producerId, id -> new TreeMap<>()).put(fromOffset, toOffset);
         }
 
         boolean contains(RecordBatch batch) {
@@ -62,7 +62,7 @@ public final class TransactionOutcomes {
             EndMarker.decode(batch).ifPresent(marker -> end(marker, batch.baseOffset()));
         } else if (batch.isTransactional()) {
             var transaction =
-                    open.computeIfAbsent(batch.producerId(), _ -> new Open(batch.baseOffset()));
+                    open.computeIfAbsent(batch.producerId(), id -> new Open(batch.baseOffset()));
             if (transaction.lossOffset >= 0) {
                 transaction.continuesAfterLoss = true;
                 transaction.hasChangedEpochAfterLoss |= transaction.epoch != batch.producerEpoch();
