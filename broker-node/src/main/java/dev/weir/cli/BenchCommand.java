@@ -4,6 +4,8 @@ package dev.weir.cli;
 import picocli.CommandLine.Command;
 
 import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// The `weir bench` command group, whose subcommands measure throughput, latency, failover time and
 /// rebalance time.
@@ -22,13 +24,26 @@ import java.util.List;
         })
 final class BenchCommand extends Subcommand.Group {
 
+    private final Supplier<Object> failover;
+    private final Function<List<String>, ProcessBuilder> launcher;
+
+    /// Creates the command group.
+    ///
+    /// @param failover creates `weir bench failover`, which starts nodes and therefore needs the
+    ///   server's code
+    /// @param launcher prepares a `weir` process with the given arguments
+    BenchCommand(Supplier<Object> failover, Function<List<String>, ProcessBuilder> launcher) {
+        this.failover = failover;
+        this.launcher = launcher;
+    }
+
     @Override
     List<Subcommand> subcommands() {
         return List.of(
                 new Subcommand("produce", BenchProduceCommand::new),
                 new Subcommand("consume", BenchConsumeCommand::new),
                 new Subcommand("latency", BenchLatencyCommand::new),
-                new Subcommand("failover", BenchFailoverCommand::new),
-                new Subcommand("group", BenchGroupCommand::new));
+                new Subcommand("failover", failover),
+                new Subcommand("group", () -> new BenchGroupCommand(launcher)));
     }
 }

@@ -26,6 +26,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /// The `weir bench group` command, which measures how long partitions go unconsumed while a
 /// consumer group rebalances.
@@ -69,6 +70,12 @@ final class BenchGroupCommand extends ClientCommand {
 
     private final AtomicInteger revoked = new AtomicInteger();
     private volatile long lastAssignedNs;
+
+    private final Function<List<String>, ProcessBuilder> launcher;
+
+    BenchGroupCommand(Function<List<String>, ProcessBuilder> launcher) {
+        this.launcher = launcher;
+    }
 
     @Override
     void run(WeirClient client) throws IOException {
@@ -128,7 +135,7 @@ final class BenchGroupCommand extends ClientCommand {
         var arguments = new ArrayList<>(List.of("consume", topic, "--group", topic));
         arguments.addAll(connectionArguments());
         var process =
-                SelfLauncher.process(List.of(), arguments)
+                launcher.apply(arguments)
                         .redirectErrorStream(true)
                         .redirectOutput(Redirect.DISCARD)
                         .start();

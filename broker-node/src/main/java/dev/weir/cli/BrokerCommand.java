@@ -4,7 +4,7 @@ package dev.weir.cli;
 import dev.weir.api.v1.AlterConfigsResponse;
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.ConfigSource;
-import dev.weir.broker.config.BrokerConfigKey;
+
 import dev.weir.client.ConfigResource;
 import dev.weir.client.WeirClient;
 import dev.weir.metadata.config.ConfigKeys;
@@ -19,6 +19,7 @@ import picocli.CommandLine.Parameters;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// The `weir broker` command group, which manages the dynamic configuration of one node.
@@ -31,10 +32,20 @@ final class BrokerCommand extends Subcommand.Group {
     /// The configuration key that moves partition leadership off a node and keeps it off.
     static final String DRAIN = "leader.drain";
 
+    private final Predicate<String> isFileKey;
+
+    /// Creates the command group.
+    ///
+    /// @param isFileKey tests whether a node's configuration file accepts a key
+    BrokerCommand(Predicate<String> isFileKey) {
+        this.isFileKey = isFileKey;
+    }
+
     @Override
     List<Subcommand> subcommands() {
         return List.of(
-                new Subcommand("describe", Describe::new), new Subcommand("alter", Alter::new));
+                new Subcommand("describe", Describe::new),
+                new Subcommand("alter", () -> new Alter(isFileKey)));
     }
 
     /// `weir broker describe`.
@@ -90,7 +101,7 @@ final class BrokerCommand extends Subcommand.Group {
         @Option(
                 names = "--config",
                 paramLabel = "KEY=VALUE",
-                description = TopicCommand.CONFIG_HELP)
+                description = ConfigFormatter.OPTION_HELP)
         private Map<String, String> configs = new LinkedHashMap<>();
 
         @Option(
@@ -101,10 +112,16 @@ final class BrokerCommand extends Subcommand.Group {
 
         @Mixin private ConfirmationOptions confirmation = new ConfirmationOptions();
 
+        private final Predicate<String> isFileKey;
+
+        Alter(Predicate<String> isFileKey) {
+            this.isFileKey = isFileKey;
+        }
+
         @Override
         String invalidConfigHint() {
             return Stream.concat(configs.keySet().stream(), removed.stream())
-                    .filter(key -> BrokerConfigKey.byName(key).isPresent())
+                    .filter(isFileKey)
                     .filter(key -> ConfigKeys.key(key).isEmpty())
                     .findFirst()
                     .map(

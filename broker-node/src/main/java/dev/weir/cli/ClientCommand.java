@@ -32,6 +32,9 @@ import java.util.concurrent.locks.LockSupport;
 @Command(mixinStandardHelpOptions = true)
 abstract class ClientCommand implements Callable<Integer> {
 
+    /// The [#missingTopicHint] of commands for which creating the topic would not help.
+    protected static final String TOPIC_LIST_HINT = "'weir topic list' lists the topics";
+
     /// How long to wait for a node to accept connections. It is short because the user is waiting.
     private static final long REACHABLE_TIMEOUT_MS = 5_000;
 

@@ -16,6 +16,7 @@ import picocli.CommandLine.Option;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.Supplier;
 
 /// The `weir cluster` command group, which inspects and manages the nodes, the metadata quorum and
 /// the cluster metadata.
@@ -25,16 +26,33 @@ import java.util.OptionalLong;
         description = "Shows and manages the nodes, the metadata quorum and the cluster metadata.")
 final class ClusterCommand extends Subcommand.Group {
 
+    private final Supplier<Object> init;
+    private final String version;
+    private final String commit;
+
+    /// Creates the command group.
+    ///
+    /// @param init creates `weir cluster init`, which formats data directories and therefore needs
+    ///   the server's code
+    /// @param version the version of this binary, which `weir cluster upgrade` compares with the
+    ///   nodes
+    /// @param commit the git commit of this binary
+    ClusterCommand(Supplier<Object> init, String version, String commit) {
+        this.init = init;
+        this.version = version;
+        this.commit = commit;
+    }
+
     @Override
     List<Subcommand> subcommands() {
         return List.of(
-                new Subcommand("init", ClusterInitCommand::new),
+                new Subcommand("init", init),
                 new Subcommand("describe", Describe::new),
                 new Subcommand("health", HealthCommand::new),
                 new Subcommand("limits", LimitsCommand::new),
                 new Subcommand("usage", UsageCommand::new),
                 new Subcommand("connections", ConnectionsCommand::new),
-                new Subcommand("upgrade", UpgradeCommand::new),
+                new Subcommand("upgrade", () -> new UpgradeCommand(version, commit)),
                 new Subcommand("config", ClusterConfigCommand::new),
                 new Subcommand("quorum", Quorum::new),
                 new Subcommand("metadata", Metadata::new),

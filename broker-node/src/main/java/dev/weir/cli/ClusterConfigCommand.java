@@ -33,7 +33,7 @@ import java.util.Map;
         })
 final class ClusterConfigCommand extends ClientCommand {
 
-    @Option(names = "--config", paramLabel = "KEY=VALUE", description = TopicCommand.CONFIG_HELP)
+    @Option(names = "--config", paramLabel = "KEY=VALUE", description = ConfigFormatter.OPTION_HELP)
     private Map<String, String> configs = new LinkedHashMap<>();
 
     @Option(

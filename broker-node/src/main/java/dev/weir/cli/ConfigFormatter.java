@@ -10,6 +10,11 @@ import java.util.Locale;
 /// Formats configuration values with their sources, for the commands that show them.
 final class ConfigFormatter {
 
+    /// The description of the option `--config KEY=VALUE`.
+    static final String OPTION_HELP =
+            "Set a configuration key; see docs/reference/configuration.md. Durations and sizes may"
+                    + " have a unit: 30m, 12h, 7d, 10GiB.";
+
     private ConfigFormatter() {}
 
     static TextTable table(List<ConfigEntry> values) {

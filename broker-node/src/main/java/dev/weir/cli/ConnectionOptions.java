@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
-import dev.weir.broker.security.authn.LoginFailure;
 import dev.weir.client.ClientException;
 import dev.weir.client.ConnectionConfig;
 import dev.weir.client.ErrorReasons;
@@ -29,6 +28,11 @@ import java.util.Optional;
 /// and the profile in `WEIR_PROFILE`. A blank variable counts as unset, because scripts and Compose
 /// files often leave it empty.
 final class ConnectionOptions {
+
+    /// A blocked user and wrong credentials have the same error reason, so only this part of the
+    /// node's message distinguishes them.
+    private static final String USER_BLOCKED = "an administrator has blocked this user";
+
     private static final String BOOTSTRAP_VARIABLE = "WEIR_BOOTSTRAP";
     private static final int EXPIRY_WARNING_DAYS = 60;
 
@@ -132,7 +136,7 @@ final class ConnectionOptions {
         if (failure instanceof ClientException e
                 && e.reason().equals(ErrorReasons.UNAUTHENTICATED)) {
             var remedy =
-                    String.valueOf(e.getMessage()).contains(LoginFailure.USER_BLOCKED.message())
+                    String.valueOf(e.getMessage()).contains(USER_BLOCKED)
                             ? "ask an administrator to run 'weir user unblock'"
                             : loginRemedy();
             return Optional.of(e.getMessage() + " (UNAUTHENTICATED): " + remedy);

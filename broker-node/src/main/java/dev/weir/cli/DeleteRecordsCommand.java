@@ -94,7 +94,7 @@ final class DeleteRecordsCommand extends ClientCommand {
 
     @Override
     String missingTopicHint(String name) {
-        return TopicCommand.LIST_HINT;
+        return TOPIC_LIST_HINT;
     }
 
     @Override

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.cli;
 
+import dev.weir.api.v1.LimitUnit;
+import dev.weir.api.v1.LimitUsage;
 import dev.weir.api.v1.NodeDescription;
 import dev.weir.broker.explain.core.FindingText;
-import dev.weir.broker.status.wire.LimitUsageCodec;
 import dev.weir.client.WeirClient;
-import dev.weir.common.LimitUsage;
 
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,6 @@ import picocli.CommandLine.Option;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.BinaryOperator;
 
 /// The `weir cluster limits` command, which shows each limit of the nodes and its use.
@@ -42,13 +41,15 @@ final class LimitsCommand extends ClientCommand {
     private record Row(int nodeId, LimitUsage usage) {
 
         double share() {
-            return (double) usage.used() / Math.max(1, usage.limit());
+            return (double) usage.getUsed() / Math.max(1, usage.getLimit());
+        }
+
+        long percent() {
+            return 100 * usage.getUsed() / Math.max(1, usage.getLimit());
         }
 
         String format(long amount) {
-            return usage.unit() == LimitUsage.Unit.BYTES
-                    ? FindingText.bytes(amount)
-                    : Long.toString(amount);
+            return isBytes(usage) ? FindingText.bytes(amount) : Long.toString(amount);
         }
     }
 
@@ -77,13 +78,13 @@ final class LimitsCommand extends ClientCommand {
         for (var row : fullestRows(nodes)) {
             var usage = row.usage();
             table.add(
-                    usage.name(),
+                    usage.getName(),
                     row.nodeId(),
-                    row.format(usage.used()),
-                    row.format(usage.limit()),
-                    usage.percent() + "%",
-                    usage.isMonitored() ? "yes" : "no",
-                    usage.remedy());
+                    row.format(usage.getUsed()),
+                    row.format(usage.getLimit()),
+                    row.percent() + "%",
+                    usage.getMonitored() ? "yes" : "no",
+                    usage.getRemedy());
         }
         for (var node : nodes) {
             if (node.getLimitsCount() == 0) {
@@ -99,22 +100,18 @@ final class LimitsCommand extends ClientCommand {
             for (var message : node.getLimitsList()) {
                 byName.merge(
                         message.getName(),
-                        new Row(node.getNodeId(), LimitUsageCodec.read(message)),
+                        new Row(node.getNodeId(), message),
                         BinaryOperator.maxBy(Comparator.comparingDouble(Row::share)));
             }
         }
         return byName.values().stream()
-                .sorted(Comparator.comparing(row -> !row.usage().isMonitored()))
+                .sorted(Comparator.comparing(row -> !row.usage().getMonitored()))
                 .toList();
     }
 
     /// The limits of a node that did not report are null.
     private static JsonBuilder json(NodeDescription node) {
-        var limits =
-                node.getLimitsList().stream()
-                        .map(LimitUsageCodec::read)
-                        .map(LimitsCommand::json)
-                        .toList();
+        var limits = node.getLimitsList().stream().map(LimitsCommand::json).toList();
         return JsonBuilder.object()
                 .put("id", node.getNodeId())
                 .put("limits", limits.isEmpty() ? null : limits);
@@ -122,11 +119,15 @@ final class LimitsCommand extends ClientCommand {
 
     private static JsonBuilder json(LimitUsage usage) {
         return JsonBuilder.object()
-                .put("name", usage.name())
-                .put("unit", usage.unit().name().toLowerCase(Locale.ROOT))
-                .put("used", usage.used())
-                .put("limit", usage.limit())
-                .put("monitored", usage.isMonitored())
-                .put("remedy", usage.remedy());
+                .put("name", usage.getName())
+                .put("unit", isBytes(usage) ? "bytes" : "count")
+                .put("used", usage.getUsed())
+                .put("limit", usage.getLimit())
+                .put("monitored", usage.getMonitored())
+                .put("remedy", usage.getRemedy());
+    }
+
+    private static boolean isBytes(LimitUsage usage) {
+        return usage.getUnit() == LimitUnit.LIMIT_UNIT_BYTES;
     }
 }

@@ -5,7 +5,6 @@ import dev.weir.api.v1.ListQuarantineResponse;
 import dev.weir.api.v1.QuarantineEntry;
 import dev.weir.broker.explain.core.FindingText;
 import dev.weir.client.WeirClient;
-import dev.weir.log.quarantine.QuarantineEntry.Reason;
 
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -249,7 +248,7 @@ final class QuarantineCommand extends Subcommand.Group {
     }
 
     private static boolean isPresumedUncommitted(QuarantineEntry entry) {
-        return entry.getReason().equals(Reason.PRESUMED_UNCOMMITTED.label());
+        return entry.getReason().equals("presumed-uncommitted");
     }
 
     private static QuarantineEntry find(ListQuarantineResponse listing, String id) {

@@ -123,6 +123,6 @@ final class ReassignCommand extends ClientCommand {
 
     @Override
     String missingTopicHint(String name) {
-        return TopicCommand.LIST_HINT;
+        return TOPIC_LIST_HINT;
     }
 }

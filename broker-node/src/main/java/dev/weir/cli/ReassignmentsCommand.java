@@ -199,6 +199,6 @@ final class ReassignmentsCommand extends ClientCommand {
 
     @Override
     String missingTopicHint(String name) {
-        return TopicCommand.LIST_HINT;
+        return TOPIC_LIST_HINT;
     }
 }

@@ -110,7 +110,7 @@ final class ResendCommand extends ClientCommand {
 
     @Override
     String missingTopicHint(String name) {
-        return TopicCommand.LIST_HINT;
+        return TOPIC_LIST_HINT;
     }
 
     @Override

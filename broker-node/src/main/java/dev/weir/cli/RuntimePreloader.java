@@ -49,7 +49,7 @@ final class RuntimePreloader {
         load("time zone rules", ZoneId::getAvailableZoneIds);
         load("the time zone", ZoneId::systemDefault);
         // The JVM opens a jar a second time for resources, and keeps it open from then on.
-        load("resources", () -> read(Weir.class));
+        load("resources", () -> read(RuntimePreloader.class));
         load("library resources", () -> read(Logger.class));
         // ServiceLoader opens a jar again every time.
         load("gRPC load balancers", LoadBalancerRegistry::getDefaultRegistry);

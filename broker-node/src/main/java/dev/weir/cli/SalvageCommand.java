@@ -86,7 +86,7 @@ final class SalvageCommand extends ClientCommand {
 
     @Override
     String missingTopicHint(String name) {
-        return TopicCommand.LIST_HINT;
+        return TOPIC_LIST_HINT;
     }
 
     @Override

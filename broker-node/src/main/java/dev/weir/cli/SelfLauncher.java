@@ -19,6 +19,9 @@ import java.util.stream.Stream;
 /// `weir dev` or a group member in a benchmark.
 final class SelfLauncher {
 
+    /// Named as text, as in `launch.sh`, because the main class depends on every command.
+    private static final String MAIN_CLASS = "dev.weir.cli.Weir";
+
     /// The system property in which `launch.sh` passes its own path when Weir runs from the
     /// single-file binary.
     private static final String LAUNCHER = "weir.launcher";
@@ -104,14 +107,14 @@ final class SelfLauncher {
         command.addAll(optionsIn("every.jvm"));
         command.addAll(optionsIn(kind));
         command.addAll(jvmOptions);
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), Weir.class.getName()));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
         command.addAll(arguments);
         return command;
     }
 
     /// Reads a Java argument file that has one option per line.
     private static List<String> optionsIn(String file) {
-        try (var in = SelfLauncher.class.getResourceAsStream(file)) {
+        try (var in = SelfLauncher.class.getResourceAsStream("/dev/weir/cli/" + file)) {
             var text = new String(Objects.requireNonNull(in, file).readAllBytes(), UTF_8);
             return text.lines().filter(line -> !line.isBlank() && !line.startsWith("#")).toList();
         } catch (IOException e) {

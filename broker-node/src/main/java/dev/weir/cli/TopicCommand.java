@@ -30,6 +30,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.function.Supplier;
 
 /// The `weir topic` command group, which creates, describes, alters and deletes topics.
 @Command(
@@ -38,10 +39,15 @@ import java.util.OptionalLong;
         description = "Creates, describes, alters and deletes topics.")
 final class TopicCommand extends Subcommand.Group {
 
-    static final String LIST_HINT = "'weir topic list' lists the topics";
-    static final String CONFIG_HELP =
-            "Set a configuration key; see docs/reference/configuration.md. Durations and sizes may"
-                    + " have a unit: 30m, 12h, 7d, 10GiB.";
+    private final Supplier<Object> resend;
+
+    /// Creates the command group.
+    ///
+    /// @param resend creates `weir topic resend`, which runs the same service as the web console
+    ///   and therefore needs the server's code
+    TopicCommand(Supplier<Object> resend) {
+        this.resend = resend;
+    }
 
     @Override
     List<Subcommand> subcommands() {
@@ -53,7 +59,7 @@ final class TopicCommand extends Subcommand.Group {
                 new Subcommand("delete", Delete::new),
                 new Subcommand("delete-records", DeleteRecordsCommand::new),
                 new Subcommand("salvage", SalvageCommand::new),
-                new Subcommand("resend", ResendCommand::new));
+                new Subcommand("resend", resend));
     }
 
     /// `weir topic create`.
@@ -88,7 +94,10 @@ final class TopicCommand extends Subcommand.Group {
                                 + " nodes if there are fewer.")
         private @Nullable Integer replicationFactor;
 
-        @Option(names = "--config", paramLabel = "KEY=VALUE", description = CONFIG_HELP)
+        @Option(
+                names = "--config",
+                paramLabel = "KEY=VALUE",
+                description = ConfigFormatter.OPTION_HELP)
         private Map<String, String> configs = new LinkedHashMap<>();
 
         @Option(
@@ -259,7 +268,7 @@ final class TopicCommand extends Subcommand.Group {
 
         @Override
         String missingTopicHint(String name) {
-            return LIST_HINT;
+            return TOPIC_LIST_HINT;
         }
 
         @Option(
@@ -268,7 +277,10 @@ final class TopicCommand extends Subcommand.Group {
                 description = "The new total number of partitions. It cannot be reduced.")
         private @Nullable Integer partitions;
 
-        @Option(names = "--config", paramLabel = "KEY=VALUE", description = CONFIG_HELP)
+        @Option(
+                names = "--config",
+                paramLabel = "KEY=VALUE",
+                description = ConfigFormatter.OPTION_HELP)
         private Map<String, String> configs = new LinkedHashMap<>();
 
         @Option(
@@ -371,7 +383,7 @@ final class TopicCommand extends Subcommand.Group {
 
         @Override
         String missingTopicHint(String name) {
-            return LIST_HINT;
+            return TOPIC_LIST_HINT;
         }
 
         @Option(names = "--if-exists", description = "Succeed if the topic does not exist.")

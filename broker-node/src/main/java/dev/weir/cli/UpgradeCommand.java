@@ -5,6 +5,7 @@ import dev.weir.cli.UpgradeStatus.State;
 import dev.weir.cli.UpgradeStatus.Step;
 import dev.weir.client.Admin;
 import dev.weir.client.WeirClient;
+import dev.weir.metadata.record.FeatureLevelSet;
 
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -72,6 +73,13 @@ final class UpgradeCommand extends ClientCommand {
 
     private volatile Optional<WaitReasonPrinter.Cause> waiting = Optional.empty();
 
+    private final UpgradeStatus.Binary binary;
+
+    /// Creates the command for a binary with this version and git commit.
+    UpgradeCommand(String version, String commit) {
+        binary = new UpgradeStatus.Binary(version, commit, FeatureLevelSet.MAX_WEIR_VERSION_LEVEL);
+    }
+
     @Override
     Optional<WaitReasonPrinter.Cause> waitingFor() {
         return waiting;
@@ -92,8 +100,8 @@ final class UpgradeCommand extends ClientCommand {
         }
     }
 
-    private static UpgradeStatus status(Admin admin) {
-        return UpgradeStatus.of(admin.describeCluster(true), admin.describeNodes().getNodesList());
+    private UpgradeStatus status(Admin admin) {
+        return UpgradeStatus.of(admin.describeCluster(true), admin.describeNodes().getNodesList(), binary);
     }
 
     private void finalizeUpgrade(Admin admin) {

@@ -4,7 +4,7 @@ package dev.weir.cli;
 import dev.weir.api.v1.BrokerDescription;
 import dev.weir.api.v1.DescribeClusterResponse;
 import dev.weir.api.v1.NodeDescription;
-import dev.weir.broker.BuildInfo;
+
 import dev.weir.metadata.record.FeatureLevelSet;
 
 import java.util.ArrayList;
@@ -72,20 +72,15 @@ record UpgradeStatus(int featureLevel, List<Node> nodes, Binary binary) {
 
     /// Combines two descriptions of a cluster. A node that is in only one of them has just been
     /// added or removed, and is left out.
-    static UpgradeStatus of(DescribeClusterResponse cluster, List<NodeDescription> described) {
+    static UpgradeStatus of(
+            DescribeClusterResponse cluster, List<NodeDescription> described, Binary binary) {
         var nodes = new ArrayList<Node>();
         for (var broker : cluster.getBrokersList()) {
             described.stream()
                     .filter(node -> node.getNodeId() == broker.getNodeId())
                     .forEach(node -> nodes.add(node(broker, node)));
         }
-        return new UpgradeStatus(
-                cluster.getFeatureLevel(),
-                List.copyOf(nodes),
-                new Binary(
-                        BuildInfo.version(),
-                        BuildInfo.commit(),
-                        FeatureLevelSet.MAX_WEIR_VERSION_LEVEL));
+        return new UpgradeStatus(cluster.getFeatureLevel(), List.copyOf(nodes), binary);
     }
 
     private static Node node(BrokerDescription broker, NodeDescription node) {

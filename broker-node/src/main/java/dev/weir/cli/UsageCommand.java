@@ -2,10 +2,11 @@
 package dev.weir.cli;
 
 import dev.weir.api.v1.NodeDescription;
+import dev.weir.api.v1.ResourceHolding;
 import dev.weir.api.v1.ResourceUsage;
 import dev.weir.broker.explain.core.FindingText;
-import dev.weir.broker.status.wire.ResourceUsageCodec;
 import dev.weir.client.WeirClient;
+import dev.weir.common.ResourceOwner;
 
 import picocli.CommandLine.Command;
 
@@ -62,9 +63,18 @@ final class UsageCommand extends ClientCommand {
             rows.add(new Row(nodeId, usage, "", usage.getUsedBytes()));
         }
         for (var holding : holdings) {
-            var owner = ResourceUsageCodec.owner(holding).toString();
+            var owner = owner(holding).toString();
             rows.add(new Row(nodeId, usage, owner, holding.getBytes()));
         }
+    }
+
+    private static ResourceOwner owner(ResourceHolding holding) {
+        return switch (holding.getOwnerCase()) {
+            case USER -> ResourceOwner.user(holding.getUser());
+            case ADDRESS -> ResourceOwner.address(holding.getAddress(), holding.getClientId());
+            case SYSTEM -> ResourceOwner.SYSTEM;
+            case OWNER_NOT_SET -> ResourceOwner.UNKNOWN;
+        };
     }
 
     /// The amount that one owner holds of a resource, or the whole usage of a resource that has no

@@ -9,6 +9,7 @@ import dev.weir.broker.logging.Logging;
 
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.UsageMessageSpec;
 
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -32,6 +33,7 @@ import java.util.stream.Stream;
         mixinStandardHelpOptions = true,
         versionProvider = VersionProvider.class,
         description = "A replicated log that serves gRPC and the Kafka protocol.",
+        commandListHeading = "",
         footer = {
             "",
             "Begin with:   weir quickstart",
@@ -121,38 +123,16 @@ public final class Weir extends Subcommand.Group {
     static CommandLine commandLine(String... args) {
         var weir = new Weir();
         var commandLine = new CommandLine(weir);
+        commandLine
+                .getHelpSectionMap()
+                .put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, _ -> CommandCatalog.helpText());
         Subcommand.add(commandLine, weir.subcommands(), List.of(args));
         return commandLine;
     }
 
     @Override
     List<Subcommand> subcommands() {
-        return List.of(
-                new Subcommand("quickstart", QuickstartCommand::new),
-                new Subcommand("dev", DevCommand::new),
-                new Subcommand("format", FormatCommand::new),
-                new Subcommand("server", ServerCommand::new),
-                new Subcommand("topic", TopicCommand::new),
-                new Subcommand("produce", ProduceCommand::new),
-                new Subcommand("consume", ConsumeCommand::new),
-                new Subcommand("explain", ExplainCommand::new),
-                new Subcommand("group", GroupCommand::new),
-                new Subcommand("transaction", TransactionCommand::new),
-                new Subcommand("cluster", ClusterCommand::new),
-                new Subcommand("cert", CertCommand::new),
-                new Subcommand("user", UserCommand::new),
-                new Subcommand("acl", AclCommand::new),
-                new Subcommand("quota", QuotaCommand::new),
-                new Subcommand("broker", BrokerCommand::new),
-                new Subcommand("log", LogCommand::new),
-                new Subcommand("quarantine", QuarantineCommand::new),
-                new Subcommand("discard-history", DiscardHistoryCommand::new),
-                new Subcommand("recover-quorum", RecoverQuorumCommand::new),
-                new Subcommand("backup", BackupCommand::new),
-                new Subcommand("migrate", MigrateCommand::new),
-                new Subcommand("bench", BenchCommand::new),
-                new Subcommand("proto", ProtoCommand::new),
-                new Subcommand("completion", CompletionCommand::new));
+        return CommandCatalog.subcommands();
     }
 
     private static void configureLogging() {

@@ -34,6 +34,32 @@ class WeirTest {
     }
 
     @Test
+    void helpListsEveryCommandOnOneLineUnderAHeading() {
+        assertThat(run("--help")).isZero();
+
+        // The first paragraph is the usage, and the last is the footer.
+        var paragraphs = List.of(out.toString().split("\n\n"));
+        var sections = paragraphs.subList(1, paragraphs.size() - 1);
+        assertThat(paragraphs.getFirst()).doesNotContain("Commands:");
+        assertThat(sections)
+                .hasSizeBetween(3, 7)
+                .allMatch(section -> section.matches("[A-Z][a-z ]+:(\n  [a-z-]+ {2,}[A-Z].*\\.)+"));
+        assertThat(sections.stream().flatMap(section -> section.lines().skip(1)))
+                .allMatch(line -> line.length() <= 80)
+                .map(line -> line.strip().split(" ")[0])
+                .containsExactlyElementsOf(Weir.commandLine().getSubcommands().keySet());
+    }
+
+    @Test
+    void commandGroupListsOnlyItsOwnSubcommands() {
+        assertThat(run("topic", "--help")).isZero();
+
+        assertThat(out.toString())
+                .contains("Commands:", "  create ", "  resend ")
+                .doesNotContain("quickstart");
+    }
+
+    @Test
     void everyLeafCommandShowsExamples() {
         var root = Weir.commandLine();
         for (var command : commands(root, new ArrayList<>())) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.time.Clock;
+
 import dev.weir.mailbox.StreamTimer;
 import dev.weir.record.RecordBatch;
 import dev.weir.record.RecordBatchFormat;
@@ -87,7 +89,7 @@ public final class ProducerBatchOrder implements AutoCloseable {
         long refusedMs;
     }
 
-    private final LongSupplier clockMs;
+    private final Clock clock;
 
     private final Map<Writer, Outstanding> inFlight = new HashMap<>();
 
@@ -98,11 +100,10 @@ public final class ProducerBatchOrder implements AutoCloseable {
     private int uncertainRequests;
 
     public ProducerBatchOrder() {
-        this(StreamTimer::nowMs);
+        this(Clock.SYSTEM);
     }
 
-    ProducerBatchOrder(LongSupplier clockMs) {
-        this.clockMs = clockMs;
+    ProducerBatchOrder(Clock clock) { this.clock = clock;
     }
 
     /// Notes the start of a request, before its batches are submitted.
@@ -197,7 +198,7 @@ public final class ProducerBatchOrder implements AutoCloseable {
     /// oldest refusal always made space, a client that retries many partitions in turn would never
     /// make progress. The newest one is therefore evicted, unless the oldest has timed out.
     private void rememberRefusal(Writer writer, Outstanding outstanding) {
-        outstanding.refusedMs = clockMs.getAsLong();
+        outstanding.refusedMs = clock.monotonicMs();
         if (refused.size() == MAX_REFUSALS) {
             long oldestAgeMs = outstanding.refusedMs - refused.firstEntry().getValue().refusedMs;
             if (oldestAgeMs >= RETRY_TIMEOUT_MS) {

@@ -3,7 +3,7 @@ package dev.weir.cli.migrate;
 
 import dev.weir.api.v1.ConfigEntry;
 import dev.weir.api.v1.TopicListing;
-import dev.weir.broker.kafka.KafkaUuids;
+
 import dev.weir.client.ClientException;
 import dev.weir.client.ConfigResource;
 import dev.weir.client.ErrorReasons;
@@ -13,6 +13,8 @@ import dev.weir.client.StartPosition;
 import dev.weir.client.TopicChange;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
+
+import org.apache.kafka.common.Uuid;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,7 +47,11 @@ final class TopicMigrationPlanner {
     List<TopicMigrationPlan> plan(Predicate<String> filter) {
         var sourceTopics = topics.all(filter);
         var targetClusterId = UUID.fromString(weir.admin().serverInfo().getClusterId());
-        if (source.clusterId().equals(KafkaUuids.toKafka(targetClusterId).toString())) {
+        var kafkaId =
+                new Uuid(
+                        targetClusterId.getMostSignificantBits(),
+                        targetClusterId.getLeastSignificantBits());
+        if (source.clusterId().equals(kafkaId.toString())) {
             throw MigrationException.fatal("--from and --bootstrap are the same cluster");
         }
         var target =

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.kafka;
 
+import dev.weir.time.Clock;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.weir.broker.kafka.ProducerBatchOrder.Position;
@@ -18,7 +20,7 @@ import java.util.stream.IntStream;
 class ProducerBatchOrderTest {
 
     private long nowMs;
-    private final ProducerBatchOrder order = new ProducerBatchOrder(() -> nowMs);
+    private final ProducerBatchOrder order = new ProducerBatchOrder(Clock.of(() -> nowMs * 1_000_000, () -> 0));
 
     @Test
     void batchesAfterARefusedOneWaitForItsRetry() {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.consume.wire;
 
+import dev.weir.client.AdminResults;
+
 import dev.weir.broker.consume.ConsumeBackend;
 import dev.weir.broker.consume.ConsumeMember;
 import dev.weir.broker.transact.SessionRequest;
@@ -12,7 +14,7 @@ import dev.weir.client.FetchedBatch;
 import dev.weir.client.Reader;
 import dev.weir.client.ReaderConfig;
 import dev.weir.client.StartPosition;
-import dev.weir.client.TopicListing;
+import dev.weir.api.v1.TopicListing;
 import dev.weir.client.TopicPartition;
 import dev.weir.client.WeirClient;
 
@@ -43,7 +45,7 @@ public final class ClientConsumeBackend implements ConsumeBackend {
 
     @Override
     public List<String> topics() {
-        return client.admin().listTopics().stream().map(TopicListing::name).toList();
+        return client.admin().listTopics().getTopicsList().stream().map(TopicListing::getName).toList();
     }
 
     @Override
@@ -54,7 +56,7 @@ public final class ClientConsumeBackend implements ConsumeBackend {
     @Override
     public Map<TopicPartition, Long> committedOffsets(
             String group, Set<TopicPartition> partitions) {
-        return client.admin().listGroupOffsets(group, partitions);
+        return AdminResults.offsets(client.admin().listGroupOffsets(group, partitions));
     }
 
     @Override

@@ -46,7 +46,7 @@ public final class ResourceUsageCodec {
     }
 
     /// Returns the owner that a message names.
-    public static ResourceOwner owner(ResourceHolding message) {
+    private static ResourceOwner owner(ResourceHolding message) {
         return switch (message.getOwnerCase()) {
             case USER -> ResourceOwner.user(message.getUser());
             case ADDRESS -> ResourceOwner.address(message.getAddress(), message.getClientId());
