@@ -17,7 +17,7 @@ import dev.weir.broker.security.RequestContext;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 
-/// Creates the [AccessControl] of a node.
+/// Creates the [AccessControl] with which a node authorizes requests.
 final class AuthorizationWiring {
     private AuthorizationWiring() {}
 

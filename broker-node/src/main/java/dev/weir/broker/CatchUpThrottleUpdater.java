@@ -7,8 +7,8 @@ import dev.weir.metadata.image.ImageDelta;
 import dev.weir.metadata.watch.ImageListener;
 import dev.weir.replica.CatchUpThrottles;
 
-/// Keeps the rates of a node's catch-up throttles equal to the configuration in the cluster
-/// metadata.
+/// Applies configuration changes to this node's catch-up throttles, which limit the replication
+/// traffic for replicas outside the ISR.
 ///
 /// Not thread-safe: called only by the thread that applies metadata.
 final class CatchUpThrottleUpdater implements ImageListener {

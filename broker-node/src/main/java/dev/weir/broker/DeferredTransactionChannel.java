@@ -4,8 +4,11 @@ package dev.weir.broker;
 import dev.weir.replica.TransactionChannel;
 import dev.weir.replica.core.TransactionMessage;
 
-/// The channel of the participants, which are created before the services that send their messages.
-/// Messages are dropped until [#connect]. Thread-safe.
+/// A [TransactionChannel] whose destination is set after it has been created.
+///
+/// Partitions need a channel for their messages to transaction coordinators, but a starting node
+/// creates them before the service that sends those messages. Messages are dropped until [#connect]
+/// supplies the real channel. Thread-safe.
 final class DeferredTransactionChannel implements TransactionChannel {
 
     private volatile TransactionChannel target = TransactionChannel.NONE;

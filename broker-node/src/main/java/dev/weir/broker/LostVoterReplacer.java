@@ -11,8 +11,9 @@ import org.slf4j.LoggerFactory;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Makes a node with `cluster.initial.nodes` a voter again after it has lost its metadata
-/// directory, as `weir cluster replace-voter` would (ADR 0038).
+/// Restores this node as a voter of the metadata quorum after it has lost its metadata directory.
+/// In a cluster that is configured with `cluster.initial.nodes`, this happens automatically, with
+/// the same effect as `weir cluster replace-voter` (ADR 0038).
 ///
 /// [#request] is called by one thread. The other methods are thread-safe. No method blocks.
 final class LostVoterReplacer {

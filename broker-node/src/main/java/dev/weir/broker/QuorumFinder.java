@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /// Searches for the metadata quorum on behalf of a node that has lost contact with it. It asks all
-/// known nodes for their view, and remembers the voters that they name.
+/// known nodes which nodes are the voters, and remembers their responses.
 ///
 /// [#addresses] and [#cancel] are thread-safe. The other methods block, and are called by one
 /// thread.

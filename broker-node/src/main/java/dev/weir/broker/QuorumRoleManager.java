@@ -52,6 +52,9 @@ import java.util.function.Supplier;
 /// Keeps a node in the role that the Raft configuration gives it, voter or observer, and changes
 /// the role while the node runs (ADR 0031).
 ///
+/// The *quorum member* is the node's local Raft server. A node that cannot read metadata from its
+/// own member subscribes to a voter's *feed*, a stream of metadata updates.
+///
 /// | State | Quorum member | The node reads metadata from |
 /// |---|---|---|
 /// | Looking for its cluster (ADR 0038) | none | nowhere |

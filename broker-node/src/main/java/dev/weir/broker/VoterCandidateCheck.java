@@ -13,7 +13,8 @@ import java.net.Socket;
 import java.util.List;
 import java.util.UUID;
 
-/// Checks that a node could work as a voter, before the quorum starts to depend on it.
+/// Checks that a node could work as a voter of the metadata quorum, before it is added and the
+/// quorum starts to depend on it.
 final class VoterCandidateCheck {
     private static final int CONNECT_TIMEOUT_MS = 2_000;
 

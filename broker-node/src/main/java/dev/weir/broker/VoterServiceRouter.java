@@ -27,8 +27,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Routes the internal services that only voters provide to the node's current quorum member. The
-/// services are registered on every node, because an observer can become a voter while it runs.
+/// Passes calls of the internal gRPC services that only quorum voters provide to this node's Raft
+/// server, if it currently runs one. The services are registered on every node, because an observer
+/// can become a voter without a restart.
 ///
 /// Thread-safe; no method blocks.
 ///

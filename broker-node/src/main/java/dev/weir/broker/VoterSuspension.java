@@ -18,8 +18,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Tracks whether a voter is suspended: its quorum member is stopped because the metadata disk is
-/// full, and the node runs as an observer until the member can start again (ADR 0047).
+/// Tracks whether this node has suspended its role as a quorum voter. When the metadata disk is
+/// full, the node stops its Raft server and runs as an observer until that server can start again
+/// (ADR 0047).
 ///
 /// Any thread may request a suspension or read the state. Only the thread of [QuorumRoleManager]
 /// begins and ends one.

@@ -15,8 +15,9 @@ import picocli.CommandLine.Option;
 
 import java.util.List;
 
-/// The `weir cluster acknowledge-loss` command, which lists the possible losses of records and ends
-/// their health findings.
+/// The `weir cluster acknowledge-loss` command. After an event that may have lost records, such as
+/// an unclean election, the cluster's health reports a problem until an operator acknowledges it.
+/// This command lists and acknowledges those events.
 @Command(
         name = "acknowledge-loss",
         description = {

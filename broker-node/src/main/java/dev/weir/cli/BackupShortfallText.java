@@ -3,7 +3,8 @@ package dev.weir.cli;
 
 import dev.weir.cli.backup.core.BackupShortfall;
 
-/// Shows what a backup lacks in the output of `weir backup`.
+/// Formats the part of the output of `weir backup` that lists the records and group offsets missing
+/// from a backup.
 final class BackupShortfallText {
     private BackupShortfallText() {}
 

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.TimeUnit;
 
-/// Fills the transactions of `weir bench produce --transaction-ms`, each for a fixed time, and
-/// records their latencies. A repeated transaction starts again at its first record.
+/// Sends the records of each transaction in `weir bench produce --transaction-ms`. It sends for a
+/// fixed time per transaction and measures the latencies. A transaction that is retried starts
+/// again at its first record.
 final class BenchTransactionBody implements TransactionBody<RuntimeException> {
 
     private final ProducerRecord[] records;

@@ -3,7 +3,7 @@ package dev.weir.cli;
 
 import picocli.CommandLine.Option;
 
-/// The `--output` option.
+/// The `--output` option, which selects the format of a command's output.
 final class OutputOption {
     /// The value of `--output`.
     enum Format {

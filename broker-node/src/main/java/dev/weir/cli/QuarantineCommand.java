@@ -16,8 +16,9 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
-/// The `weir quarantine` command group, which manages the records that nodes keep because they may
-/// be the last copy (ADR 0044).
+/// The `weir quarantine` command group, which manages quarantined records. When a replica must give
+/// up records that may exist nowhere else, its node sets them aside in quarantine instead of
+/// deleting them (ADR 0044).
 @Command(
         name = "quarantine",
         mixinStandardHelpOptions = true,

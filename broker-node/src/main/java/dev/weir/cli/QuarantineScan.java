@@ -13,9 +13,11 @@ import java.io.PrintWriter;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
-/// Reads the records of a quarantine entry from the cluster. It reads the entry twice, one page at
-/// a time, because the outcome of a transaction follows its records. Transaction markers are never
-/// passed on. Not thread-safe.
+/// Reads one entry of a node's quarantine, which holds records that were removed from a replica but
+/// not deleted.
+///
+/// The entry is read twice, one page at a time, because the marker that commits or aborts a
+/// transaction comes after its records. The markers themselves are not returned. Not thread-safe.
 final class QuarantineScan {
 
     /// Receives the records in stored order.

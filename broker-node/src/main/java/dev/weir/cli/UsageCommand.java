@@ -14,7 +14,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// The `weir cluster usage` command, which names the largest owners of each node's memory limits.
+/// The `weir cluster usage` command, which shows the users and clients that use the most of each
+/// memory limit on each node.
 @Command(
         name = "usage",
         description = {

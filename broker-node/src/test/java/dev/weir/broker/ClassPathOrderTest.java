@@ -12,7 +12,8 @@ import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 
-/// Tests that a node does not start without Weir's keyed lists.
+/// Tests that a node refuses to start if `kafka-clients` precedes Weir's replacements of its
+/// collection classes on the class path.
 class ClassPathOrderTest {
 
     @Test

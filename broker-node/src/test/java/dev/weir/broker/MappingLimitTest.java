@@ -12,7 +12,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// Tests that the mappings of segments grow with the heap, but never exhaust the kernel's limit.
+/// Tests that the limit on memory-mapped segments grows with the heap, but stays below the kernel's
+/// limit on mappings.
 class MappingLimitTest {
 
     /// Covers https://github.com/apache/kafka/pull/4358.

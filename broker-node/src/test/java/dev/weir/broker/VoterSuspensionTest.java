@@ -13,7 +13,8 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 
-/// Tests which failures of a quorum member suspend a voter, and which halt it.
+/// Tests which failures of a voter's Raft server make the node continue as an observer, and which
+/// halt it.
 class VoterSuspensionTest {
 
     @Test

@@ -16,7 +16,8 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/// Tests that the command, the metrics, the health and the guide agree on the limits of a cluster.
+/// Tests that `weir cluster limits`, the metrics, the health report and the documentation agree on
+/// the limits of a cluster.
 class ClusterLimitsTest {
 
     @SharedCluster private static TestCluster cluster;

@@ -46,7 +46,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 
 /// Tests what an operator sees and can do when a replica of the topic `t` is outdated, is corrupt
-/// or has lost its journal.
+/// or has lost its write-ahead journal.
 @Tag("long")
 class DamagedReplicaTest {
     @TempDir private Path directory;

@@ -24,7 +24,8 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/// Creates what the examples of one [HelpPage] presume, and replaces their placeholders.
+/// Sets up the cluster and files that the examples in one command's `--help` text ([HelpPage])
+/// need, and replaces their placeholders.
 ///
 /// By default, the examples run in order against a shared cluster of three nodes, which has the
 /// [#TOPICS] that they mention and the group `billing`. Commands that change the nodes of a cluster

@@ -31,9 +31,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 
-/// Tests that nodes and backups keep their records when the cluster is formed again or its metadata
-/// is rolled back, and the remedies of "The metadata does not continue a node's timeline" in the
-/// runbook.
+/// Tests that nodes and backups keep their records when the cluster is recreated from empty disks
+/// or its metadata is restored from an older copy. Also tests the runbook's remedies for that, in
+/// "The metadata does not continue a node's timeline".
 class TimelineMismatchTest {
 
     private ClusterOperator operator;

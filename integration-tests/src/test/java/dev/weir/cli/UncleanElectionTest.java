@@ -43,8 +43,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/// Tests an unclean election as an operator runs it: the preview, the confirmation, the finding
-/// that follows and its acknowledgement.
+/// Tests an unclean election as an operator runs it: the preview, the confirmation, the health
+/// warning about possibly lost records, and its acknowledgement.
 @Tag("long")
 class UncleanElectionTest {
 

@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.concurrent.Phaser;
 import java.util.function.Function;
 
-/// Sends the requests of a [RequestSequence] to the right node of each cluster, and repeats them
-/// after the errors that every client retries. Closing it deletes its topics. Not thread-safe.
+/// Sends the requests of a [RequestSequence] to the right node of both a Kafka and a Weir cluster,
+/// and repeats them after the errors that every client retries. Closing it deletes its topics. Not
+/// thread-safe.
 final class ClusterSequence implements AutoCloseable {
 
     static final List<Integer> NODES = List.of(1, 2, 3);

@@ -16,7 +16,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Phaser;
 import java.util.function.Consumer;
 
-/// Runs sequences against two clusters, in rounds of concurrent sequences.
+/// Runs generated request sequences against a Kafka and a Weir cluster to compare their responses.
+/// The sequences run concurrently, in rounds.
 ///
 /// A coordinator serves many sequences. The coordinators therefore move only when every unfinished
 /// sequence of the round has asked for it, so that the seed alone determines at which request a

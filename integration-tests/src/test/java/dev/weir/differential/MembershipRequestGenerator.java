@@ -21,8 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// Generates groups whose members subscribe to a pattern, use different protocols or time out,
-/// while their coordinator moves.
+/// Generates consumer group requests for the comparison of Weir with Kafka. The members subscribe
+/// to a pattern, use different protocols or time out, while their coordinator moves between nodes.
 final class MembershipRequestGenerator {
 
     /// A request field that marks a join to a group with a member of the other protocol. The field

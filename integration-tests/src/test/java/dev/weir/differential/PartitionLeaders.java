@@ -16,7 +16,8 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.function.Predicate;
 
-/// Moves and awaits the leaders of a topic in one cluster, with requests that are not compared.
+/// Moves the leaders of a topic in the Kafka or the Weir cluster of the differential test, and
+/// waits for the change. The responses to these requests are not compared.
 final class PartitionLeaders {
 
     private PartitionLeaders() {}

@@ -21,8 +21,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// A topic whose replicas are on the same nodes in both clusters. Each partition has a leader, a
-/// follower, and a node without a replica. Not thread-safe.
+/// A topic whose replicas are on the same nodes in the Kafka and the Weir cluster that the
+/// differential test compares. Each partition has a leader, a follower, and a node without a
+/// replica. Not thread-safe.
 final class ReplicatedTopic {
 
     static final int PARTITIONS = 2;

@@ -8,8 +8,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/// Generates requests that change and describe the ACLs and SCRAM credentials of a sequence's own
-/// users.
+/// Generates requests that change and describe ACLs and SCRAM credentials, for the comparison of
+/// Weir with Kafka. Each request sequence has its own users.
 final class SecurityRequestGenerator {
     private static final int CLUSTER = 4;
 

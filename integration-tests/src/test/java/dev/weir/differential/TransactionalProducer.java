@@ -23,7 +23,8 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
-/// One instance of a transactional producer, which runs against both clusters. Not thread-safe.
+/// One instance of a transactional producer, which runs against both the Kafka and the Weir cluster
+/// of the differential test. Not thread-safe.
 ///
 /// Markers are written after the response to EndTxn, so each end waits for them.
 final class TransactionalProducer {

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 /// Tests exactly-once processing under `kill -9` of nodes and workers. Each test takes about six
 /// minutes. [StreamsBankIT] runs the same test with Kafka Streams.
 ///
-/// Each test has its own shard. Runs that share two cores restart their nodes slowly, and get only
-/// a quarter of the kills.
+/// Each test runs in a separate CI shard. If the tests shared two cores, their nodes would restart
+/// slowly and be killed only a quarter as often.
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class BankIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -22,7 +22,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/// Runs Kafka's client libraries in four roles through six events, on Weir and on Apache Kafka.
+/// Compares how Kafka's client libraries behave on Weir and on Apache Kafka. Each library runs as
+/// four kinds of application (*roles*) through six disruptions (*events*), such as a killed node.
 ///
 /// `docs/reference/client-compatibility.md` describes the matrix, and "Run the client matrix" in
 /// `CONTRIBUTING.md` the system properties.

@@ -13,8 +13,9 @@ import dev.weir.client.WeirClient;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A worker of [BankHarness] that uses [Consumer#transform]. It handles no error, so any error that
-/// reaches the application fails the test. Arguments: bootstrap servers and the worker's name.
+/// A process that applies the bank transfers of the exactly-once test ([BankHarness]). It uses
+/// [Consumer#transform]. It handles no error, so any error that reaches the application fails the
+/// test. Arguments: bootstrap servers and the worker's name.
 public final class GrpcBankWorker {
     private GrpcBankWorker() {}
 

@@ -85,8 +85,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /// Tests that clients with no credentials, no permissions or narrow permissions cannot stop the
-/// nodes of a secure cluster, block another user or gain a permission. Each test uses one means,
-/// and [TenantIsolationIT] combines them.
+/// nodes of a secure cluster, block another user or gain a permission. Each test uses one kind of
+/// attack, and [TenantIsolationIT] combines them.
 @Tag("hostile-clients")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HostileClientsIT {

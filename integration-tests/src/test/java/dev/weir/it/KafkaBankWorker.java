@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 
-/// A worker of [BankHarness] that uses Kafka's producer and consumer. It aborts one transaction in
-/// twenty on purpose, and replaces its clients after an error. Arguments: bootstrap servers and the
-/// worker's name.
+/// A process that applies the bank transfers of the exactly-once test ([BankHarness]). It uses
+/// Kafka's producer and consumer. It aborts one transaction in twenty on purpose, and replaces its
+/// clients after an error. Arguments: bootstrap servers and the worker's name.
 public final class KafkaBankWorker {
     /// Begins the line that the worker prints for each error.
     static final String ERROR_PREFIX = "worker error: ";

@@ -22,7 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The committed records of the bank's ledger, as one reader or one replica has them.
+/// The committed debits and credits that the workers of [BankHarness] have written, as one reader
+/// or one replica sees them.
 ///
 /// Thread-safe.
 final class Ledger {

@@ -36,7 +36,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// The application of one cell of the client matrix: one client instance with a topic of its own.
+/// The test application that [ClientMatrixIT] runs for one [MatrixCell]. It has one client instance
+/// and a topic of its own.
 ///
 /// It works in rounds, each of which writes or reads a record in every partition. After an error it
 /// continues with the same instance. Not thread-safe.

@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// One combination of the client matrix.
+/// One test case of [ClientMatrixIT]: a Kafka client library, the kind of application that uses it,
+/// and the disruption that it must survive.
 record MatrixCell(Event event, String client, Role role) {
 
     enum Role {

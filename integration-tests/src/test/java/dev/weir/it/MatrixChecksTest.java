@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Tests that the checks of [ClientMatrixIT] detect what they should.
+/// Tests that the checks of [ClientMatrixIT] detect wrong results.
 class MatrixChecksTest {
 
     @ParameterizedTest

@@ -40,8 +40,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Three nodes of Weir or Kafka for the client matrix. Each node advertises a proxy, so that a test
-/// can close the connections of one client.
+/// Three nodes of Weir or Kafka for the client compatibility test, [ClientMatrixIT]. Each node
+/// advertises a proxy, so that a test can close the connections of one client.
 ///
 /// Only one thread may start and stop nodes. The other methods are thread-safe.
 abstract class MatrixCluster implements AutoCloseable {

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// Records what one application of the client matrix wrote, and checks the values that were read.
+/// Records what one application of [ClientMatrixIT] wrote, and checks the values that were read.
 /// Not thread-safe.
 final class MatrixHistory {
     enum Status {

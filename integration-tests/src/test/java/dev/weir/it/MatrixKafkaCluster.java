@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// Runs Apache Kafka from the test class path for the client matrix.
+/// Runs Apache Kafka from the test class path for the client compatibility test, [ClientMatrixIT].
 final class MatrixKafkaCluster extends MatrixCluster {
     private static final String CONFIG =
             """

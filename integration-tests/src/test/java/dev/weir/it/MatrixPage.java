@@ -16,7 +16,7 @@ import java.util.Locale;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
 
-/// Writes the results of the client matrix into the compatibility page.
+/// Writes the results of [ClientMatrixIT] into `docs/reference/client-compatibility.md`.
 record MatrixPage(MatrixRun weir, MatrixRun kafka) {
     static final Path FILE = Path.of("../docs/reference/client-compatibility.md");
 

@@ -21,7 +21,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
-/// Runs cells of the client matrix on one system, and collects their results. Not thread-safe.
+/// Runs test cases of [ClientMatrixIT] on either Weir or Kafka, and collects their results. Not
+/// thread-safe.
 final class MatrixRun {
 
     /// The events of a phase run at the same time, because each concerns only its own client. The

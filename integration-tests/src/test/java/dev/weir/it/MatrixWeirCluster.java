@@ -16,8 +16,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/// Runs the binary of this build for the client matrix. Weir has no setting for the expiry of
-/// producer states, so libfaketime controls the nodes' wall clock.
+/// Runs the binary of this build for the client compatibility test, [ClientMatrixIT]. Weir has no
+/// setting for the expiry of producer states, so libfaketime controls the nodes' wall clock.
 final class MatrixWeirCluster extends MatrixCluster {
     private static final Duration FIRST_JUMP = Duration.ofHours(2);
 

@@ -21,8 +21,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/// Tests `weir dev` as the server of a test suite, from the plain jars and without epoll and
-/// syncfs.
+/// Tests `weir dev` as an application's test suite would run it: from ordinary jars instead of the
+/// packaged binary, and without Linux's epoll and syncfs.
 @Timeout(180)
 class PlainJarsIT {
 

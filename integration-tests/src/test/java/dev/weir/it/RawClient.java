@@ -33,8 +33,9 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 
-/// Opens TLS connections to one node with one profile, without a client library that would retry or
-/// limit its requests. All connections come from 127.0.0.1, as do those of the other users.
+/// Opens TLS connections to one node with one user's certificates, without a client library that
+/// would retry or limit its requests. All connections come from 127.0.0.1, as do those of the other
+/// users.
 ///
 /// Thread-safe.
 final class RawClient implements AutoCloseable {

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/// Records what the steps themselves have destroyed, so that the checks blame Weir only for the
-/// rest. Not thread-safe.
+/// Records the data that the injected operator mistakes have destroyed directly, such as by wiping
+/// a disk, so that [MistakeChecker] blames Weir only for other losses. Not thread-safe.
 final class DamageLedger {
     private final MistakeCluster cluster;
     private final Workload workload;

@@ -10,7 +10,8 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
 
-/// Chooses files of a node, and deletes or corrupts them.
+/// Injects a fault for [OperatorMistakesTest] by choosing files of a node and deleting or
+/// corrupting them.
 final class FileDamage {
     /// A group is chosen first, so that the many small files do not crowd out those with records.
     /// Repetitions are weights.

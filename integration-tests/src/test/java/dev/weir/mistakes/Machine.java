@@ -19,12 +19,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/// The files of one node, and the node itself while it runs in this JVM.
+/// A simulated machine in [OperatorMistakesTest]: the files of one node, and the node itself while
+/// it runs in this JVM.
 ///
 /// A crash copies the data directory between two disk operations, closes the node without a
 /// controlled shutdown, and puts the copy back. The metadata directory stays as the node left it,
-/// because other voters may have received its promises after the copy. For the same reason, a node
-/// that stores records after the copy keeps its directory, and has then stopped cleanly.
+/// because other voters may have received its votes and acknowledgements after the copy. For the
+/// same reason, a node that stores records after the copy keeps its directory, and has then stopped
+/// cleanly.
 ///
 /// One thread calls the methods. A node that halts crashes on a thread of its own.
 final class Machine {

@@ -4,7 +4,8 @@ package dev.weir.mistakes;
 import java.util.List;
 import java.util.Locale;
 
-/// One step of a [MistakePlan].
+/// One fault or operator action in a [MistakePlan], such as wiping a disk or restoring an older
+/// copy of it.
 ///
 /// @param nodes the ids of the affected nodes
 /// @param startsNodes whether all stopped nodes are started after the step

@@ -22,8 +22,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/// Checks a cluster at the end of a sequence. A violation counts only if it persists, because files
-/// move and replicas catch up while they are read.
+/// Checks a cluster for lost records, differing replicas and false health reports after a sequence
+/// of operator mistakes. A violation counts only if it persists, because files move and replicas
+/// catch up while they are read.
 final class MistakeChecker {
     private static final Duration CONFIRMATION_TIME = Duration.ofSeconds(3);
 

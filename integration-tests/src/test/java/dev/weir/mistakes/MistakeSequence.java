@@ -18,8 +18,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
-/// Runs one [MistakePlan] on a cluster of its own, with writes before each step, and checks the
-/// result.
+/// Runs one sequence of operator mistakes ([MistakePlan]) on a cluster of its own, with writes
+/// before each step, and checks the result.
 final class MistakeSequence {
     /// Three such records keep a throttled replica behind for a minute.
     private static final int LAG_RECORD_BYTES = 10_000;

@@ -17,8 +17,9 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/// Runs every `weir` command of the generator. The operator confirms whatever a command asks, but
-/// never discards records or acknowledges a loss, because the checks expect both to remain.
+/// Runs the `weir` commands of [OperatorMistakesTest]. The simulated operator confirms whatever a
+/// command asks, but never discards records or acknowledges a loss, because the checks expect both
+/// to remain.
 final class OperatorCommands {
     private static final Pattern REPAIR =
             Pattern.compile(

@@ -10,7 +10,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// Decides which appends may use the reserve of a full disk. Stateless.
+/// Decides which appends may still be written when a disk is full except for the space that the
+/// node keeps in reserve. Stateless.
 final class AppendPriorityPolicy {
 
     private AppendPriorityPolicy() {}

@@ -16,9 +16,9 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/// A lack of space that has taken a data directory offline, or has kept it from being opened (ADR
-/// 0047). Immutable. The methods that take a disk block on it, and only one thread at a time may
-/// call them for a directory.
+/// Describes a data directory that went offline, or could not be opened, because its disk was full
+/// (ADR 0047). Immutable. The methods that take a disk block on it, and only one thread at a time
+/// may call them for a directory.
 ///
 /// @param reason the message of the failure
 /// @param hasFailedFlush whether the kernel may have discarded writes that are still readable

@@ -4,7 +4,7 @@ package dev.weir.log;
 import dev.weir.common.TopicIdPartition;
 import dev.weir.log.disk.WritePriority;
 
-/// Decides which logs of a data directory may use the last free space of its disk.
+/// Decides which logs of a data directory may use the remaining space when its disk is nearly full.
 ///
 /// Implementations are called on any thread, and must not block.
 public interface DiskAdmission {

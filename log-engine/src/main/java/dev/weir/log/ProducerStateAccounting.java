@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 
-/// Charges one log's producer state to the node's [ProducerStateBudget], and shrinks the log's
-/// copies of that state after evictions. Does nothing until it has a budget.
+/// Counts the memory of one log's producer state against the node's limit ([ProducerStateBudget]).
+/// When producers are evicted to free memory, it also shrinks the copies of that state that the log
+/// keeps. It does nothing until a budget is set.
 ///
 /// Not thread-safe: used only by the log's writer.
 final class ProducerStateAccounting {

@@ -16,9 +16,9 @@ import java.util.Optional;
 /// Rebuilds a log's producer state at an offset, from the newest usable snapshot and the batches
 /// after it.
 ///
-/// A mistake would outlive the repair of a corrupt batch, so the replay verifies CRCs. The
-/// exception is a batch in a log without transactions that has no producer or continues its
-/// producer's sequence: only its header is read.
+/// The replay verifies CRCs, because state that was derived from a corrupt batch would stay wrong
+/// after the batch is repaired. There is one exception, in logs without transactions: if a batch
+/// has no producer id or has the expected sequence number, only its header is read.
 ///
 /// Not thread-safe. Blocks on disk I/O.
 final class ProducerStateReplay {

@@ -7,9 +7,11 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.Optional;
 
-/// Keeps two recent copies of the producer state of a log with transactions. Most truncations of
-/// such a log remove a marker and need a replay, which can then start near the log end instead of
-/// at the last segment's base offset.
+/// Keeps two recent in-memory copies of a log's producer state, to speed up truncation.
+///
+/// Truncating a log with transactions usually removes a transaction marker, after which the
+/// producer state must be rebuilt by replaying batches. With a recent copy, the replay starts near
+/// the log end instead of at the start of the last segment.
 ///
 /// Used by the log's writer, except that any thread may call [#truncateTo].
 final class RecentProducerStates {

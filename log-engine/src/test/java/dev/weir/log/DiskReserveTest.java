@@ -19,7 +19,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Tests the logs' use of the reserve of a full disk.
+/// Tests which writes of a log may use the reserved space of an otherwise full disk.
 class DiskReserveTest {
 
     private static final int RESERVED_BYTES = 256 << 10;

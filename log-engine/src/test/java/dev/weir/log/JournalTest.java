@@ -39,8 +39,8 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/// Tests the cost, the limits and the faults of the journal. Its simulation and [CrashPointTest]
-/// cover crashes.
+/// Tests the cost, the limits and the faults of the write-ahead journal. `JournalSimulation` and
+/// [CrashPointTest] cover crashes.
 class JournalTest {
     private static final Path PATH = Path.of("/data");
     private static final Path JOURNAL = PATH.resolve(JournalFile.NAME);

@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /// Tests that the number of flushes does not grow with the number of logs that change their leader
-/// epoch, restart, leave the journal or are deleted.
+/// epoch, restart, stop using the write-ahead journal or are deleted.
 class ManyLogsFlushCountTest {
 
     private static final int LOGS = 20;

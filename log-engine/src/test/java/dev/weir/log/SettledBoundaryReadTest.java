@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/// Tests reads that start in the settled data of an active segment and reach its end.
+/// Tests reads of an active segment that cross from its *settled* data into newer appends. Settled
+/// data was flushed earlier and may have left the page cache, so reads verify its checksums.
 class SettledBoundaryReadTest {
 
     @Test

@@ -5,10 +5,11 @@ import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 import java.util.function.Consumer;
 
-/// Batches the output of work that covers many partitions, in the same way as `TCP_CORK`. While a
-/// thread processes the partitions of one request, replication frame or journal write, it holds
-/// back the frames, journal writes and fetch responses that they cause. Each then serves several
-/// partitions. Nothing waits for a timer.
+/// Combines the output of many partitions into fewer writes, as `TCP_CORK` does for a socket.
+///
+/// One request, replication message or journal write can concern many partitions. While a thread
+/// processes them, it holds back the replication messages, journal writes and fetch responses that
+/// they cause, and releases them together at the end. Nothing waits for a timer.
 ///
 /// Thread-safe: each thread has its own instance.
 public final class OutputCork {

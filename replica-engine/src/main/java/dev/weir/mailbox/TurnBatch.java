@@ -8,8 +8,11 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/// Hands mailboxes to their workers in batches, while a thread posts an event to each of many. A
-/// batch wakes one worker, and its turns share their output (see [OutputCork]).
+/// Reduces thread wake-ups when one thread posts an event to many partitions.
+///
+/// Each partition has a mailbox, an event queue that a worker thread processes. This class hands
+/// the mailboxes to the workers in batches. A batch wakes only one worker, which also combines the
+/// output of its partitions (see [OutputCork]).
 ///
 /// Thread-safe: an instance is confined to the thread that is in [#forEach].
 public final class TurnBatch {

@@ -16,9 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// Limits one direction of a node's catch-up traffic, across all partitions and data directories.
-/// Adds locking and a timer to [CatchUpRateLimiter]. The timer runs only while a session is
-/// waiting. A new throttle is unlimited.
+/// Limits the rate at which a node either sends or receives records for replicas outside the ISR,
+/// across all partitions and data directories. It adds locking and a timer to [CatchUpRateLimiter].
+/// The timer runs only while a replica is waiting. A new throttle is unlimited.
 ///
 /// Thread-safe; never blocks.
 public final class CatchUpThrottle {

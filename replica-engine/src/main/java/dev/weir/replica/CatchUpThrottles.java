@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica;
 
-/// The two limits of a node's catch-up traffic.
+/// A node's incoming and outgoing throttles for replication to replicas outside the ISR.
 ///
 /// @param incoming limits the batches that the node receives as a follower
 /// @param outgoing limits the batches that the node sends as a leader

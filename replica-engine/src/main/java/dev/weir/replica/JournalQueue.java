@@ -16,8 +16,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 
-/// Collects the small flushes of a data directory, and passes them to its journal in groups. One
-/// write runs at a time, and the next one takes all flushes that have arrived meanwhile.
+/// Implements group commit for a data directory. It collects the logs that need to flush a small
+/// append, and makes them durable together with one write to the write-ahead journal. One write
+/// runs at a time, and the next one takes all flushes that have arrived meanwhile.
 ///
 /// While logs compete for the journal, its writes are also spaced, because a volume's IOPS are
 /// limited however fast each write is. A log that flushes alone never waits.

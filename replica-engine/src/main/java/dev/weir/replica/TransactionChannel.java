@@ -3,8 +3,8 @@ package dev.weir.replica;
 
 import dev.weir.replica.core.TransactionMessage;
 
-/// Sends messages from this node's participants to transaction coordinators. Responses arrive
-/// through [Partition#onTransactionMessage].
+/// Sends messages from the partitions on this node to the coordinators of their transactions.
+/// Responses arrive through [Partition#onTransactionMessage].
 ///
 /// Thread-safe.
 @FunctionalInterface

@@ -14,7 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Tests how small flushes are grouped, spaced, and handled if the journal refuses them.
+/// Tests how the flushes of several logs are combined into writes to the write-ahead journal, how
+/// those writes are spaced, and what happens if the journal refuses them.
 class JournalQueueTest {
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final List<String> events = new ArrayList<>();

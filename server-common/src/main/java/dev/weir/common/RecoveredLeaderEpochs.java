@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common;
 
-/// The gap that a quorum recovery leaves in the leader epochs of every partition (ADR 0032).
+/// Defines the jump in every partition's leader epoch after `weir recover-quorum` (ADR 0032). The
+/// surviving voter may have missed leader changes, so the recovery skips far more epochs than those
+/// can have used. A high epoch thus also shows that a recovery may have happened.
 public final class RecoveredLeaderEpochs {
 
     /// The minimum size of the gap: far more leader changes than a surviving voter can have missed.

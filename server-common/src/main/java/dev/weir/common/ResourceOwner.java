@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common;
 
-/// The party to which a node charges the memory that a client causes.
+/// Identifies whose share of a node's memory limits a request or a piece of stored state counts
+/// against.
 ///
 /// The owner is the user. Without authentication, it is the client's address, and within that its
 /// client id. Immutable.

@@ -4,7 +4,8 @@ package dev.weir.common;
 import java.util.List;
 import java.util.function.Function;
 
-/// A snapshot of who holds one limited resource of a node.
+/// A snapshot of how much the users and clients hold of one of a node's limited resources, such as
+/// a memory budget.
 ///
 /// @param resource the name that operators see, such as `consumer-groups`
 /// @param owners the largest users and addresses, the largest first

@@ -6,12 +6,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// The recent timelines of the cluster metadata, which prove that one state of it descends from
-/// another (ADR 0045). Immutable.
+/// Records the ancestry of the cluster metadata, so that a node can check whether the current
+/// metadata descends from a state that it saw earlier (ADR 0045). Immutable.
 ///
-/// A *timeline* is the run of changes that one controller activation has written. Metadata that is
-/// restored from an older copy needs a new activation, so it continues on a timeline with a new
-/// random id, even though it uses the same offsets again. PostgreSQL uses the term in the same way.
+/// A *timeline* is the run of changes that one controller writes from when it becomes active.
+/// Metadata that is restored from an older copy needs a newly activated controller, so it continues
+/// on a timeline with a new random id, even though it uses the same offsets again. PostgreSQL uses
+/// the term in the same way.
 ///
 /// @param formationId the id of the cluster's first timeline; empty below feature level 7
 /// @param timelines at most [#MAX_TIMELINES], oldest first; empty if `formationId` is

@@ -5,7 +5,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /// Identifies one state of the cluster metadata. Unlike a cluster id or an offset, it is not
-/// repeated if the cluster is formed again or its metadata is rolled back (ADR 0045).
+/// repeated if the cluster is recreated from empty disks or its metadata is restored from an older
+/// copy (ADR 0045).
 ///
 /// @param formationId the random id that the cluster received when it was formed
 /// @param timelineId the random id of the timeline on which the offset was written

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.common;
 
-/// How a state of the cluster metadata relates to a [TimelinePosition].
+/// The result of checking whether the cluster metadata descends from a state that was seen earlier
+/// ([TimelinePosition]).
 @StableConstants
 public enum TimelineRelation {
     /// The metadata contains every change up to the position.

@@ -9,8 +9,9 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.function.Supplier;
 
-/// Placeholder files that hold bytes and inodes for the small writes that a node needs on a full
-/// disk. The file `ballast` holds the bytes, and the empty files in `ballast.d` hold the inodes.
+/// Placeholder files that reserve disk space, which the node frees when it must make a small write
+/// on a full disk. The file `ballast` reserves bytes, and the empty files in `ballast.d` reserve
+/// inodes.
 ///
 /// The ballast is released in small steps, and only for a write that is about to happen, because
 /// the program that has filled the disk may take whatever is free. Its contents have no meaning, so

@@ -8,7 +8,7 @@ import dev.weir.common.FairShare.Holding;
 
 import org.junit.jupiter.api.Test;
 
-/// Tests how [FairShare] divides a resource among owners.
+/// Tests how [FairShare] divides a limited resource among users and clients.
 class FairShareTest {
 
     private static final ResourceOwner ALICE = ResourceOwner.user("alice");

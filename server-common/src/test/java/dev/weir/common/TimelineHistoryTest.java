@@ -9,7 +9,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.UUID;
 
-/// Tests the proof that one state of the metadata descends from another.
+/// Tests how `TimelineHistory` determines whether one state of the cluster metadata descends from
+/// another.
 class TimelineHistoryTest {
 
     /// Timeline 1 has the offsets up to 10, and timeline 2 the later ones.

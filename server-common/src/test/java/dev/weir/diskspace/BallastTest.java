@@ -12,7 +12,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 
-/// Tests when a [Ballast] is released and restored, on a disk whose free space the test sets.
+/// Tests when the placeholder files that reserve disk space ([Ballast]) are released and restored,
+/// on a disk whose free space the test sets.
 class BallastTest {
 
     private static final long BYTES = 4L * Ballast.STEP_BYTES;

@@ -6,8 +6,9 @@ import dev.weir.broker.group.core.GroupStateRecord;
 
 import java.util.List;
 
-/// A shard of [GroupSimulation]. Checks that its state matches the log (invariant `M`) and that it
-/// removes members only for valid reasons (invariant `P`).
+/// Wraps the group coordinator's state machine in a [GroupSimulation]. It checks that its state
+/// matches the log (invariant `M`) and that it removes members only for valid reasons (invariant
+/// `P`).
 final class CheckedGroupShard extends ObservedGroupShard {
 
     private final GroupSimulation simulation;

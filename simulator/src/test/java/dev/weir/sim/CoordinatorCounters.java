@@ -4,7 +4,8 @@ package dev.weir.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Counts the events in the shared part of a [CoordinatorSimulation].
+/// Counts the coordinator events that all consumer group simulations have in common
+/// ([CoordinatorSimulation]).
 abstract class CoordinatorCounters extends SimulationCounters {
 
     long elections;

@@ -6,8 +6,9 @@ import dev.weir.broker.group.core.GroupStateRecord;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The part that the group scenarios share: nodes that run the real [CoordinatorRuntime] with the
-/// real group shard and record codec, over models of the metadata and of the offsets partition.
+/// The common part of the consumer group simulations: nodes that run the real [CoordinatorRuntime]
+/// with the real group state machine and record codec, over models of the metadata and of the
+/// offsets partition.
 abstract class CoordinatorSimulation {
 
     final SimulationEngine engine;

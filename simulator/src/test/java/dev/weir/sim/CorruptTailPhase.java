@@ -14,9 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/// A final phase in which all nodes crash, and one of them returns first with a wrong bit in the
-/// last committed batch of its logs. The logs of the other nodes may end in an interrupted write. A
-/// node cannot tell the two apart, and no committed record may be lost (ADR 0046).
+/// A final phase of [ClusterSimulation] in which all nodes crash, and one of them returns first
+/// with a wrong bit in the last committed batch of its logs. The logs of the other nodes may end in
+/// an interrupted write. A node cannot tell the two apart, and no committed record may be lost (ADR
+/// 0046).
 ///
 /// The offset checkpoints are deleted, because a real crash can come before they cover that batch.
 final class CorruptTailPhase {

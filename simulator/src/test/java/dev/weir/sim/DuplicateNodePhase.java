@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
-/// A final phase in which a [SimDuplicateBroker] of each kind competes with a running node while
-/// producers write.
+/// A final phase of [ClusterSimulation] in which misconfigured brokers ([SimDuplicateBroker]) claim
+/// the id or address of a running node while producers write.
 ///
 /// The duplicates start during a short fault of the original or the controller, and must be
 /// rejected. The original then restarts, at its old address or at a new one, and must be admitted

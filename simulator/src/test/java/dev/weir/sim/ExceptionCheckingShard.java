@@ -8,8 +8,8 @@ import dev.weir.metadata.image.ClusterImage;
 
 import java.util.List;
 
-/// Turns the exceptions of a coordinator shard into violations. The runtime would otherwise hide
-/// them by reloading the shard.
+/// Wraps a coordinator's state machine (a shard), and fails the simulation if it throws an
+/// exception. The coordinator runtime would otherwise hide the exception by reloading the shard.
 record ExceptionCheckingShard<
                 S extends CoordinatorShard<E, F, R>, E, F extends CoordinatorShard.Effect, R>(
         S shard) implements CoordinatorShard<E, F, R> {

@@ -8,7 +8,8 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/// Finds the values of the records that an operator can export from a [MistakeMachine].
+/// Finds the records that an operator could still export from the disk of a simulated machine
+/// ([MistakeMachine]), and returns their values.
 final class ExportableRecords {
 
     private ExportableRecords() {}

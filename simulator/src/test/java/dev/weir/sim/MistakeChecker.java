@@ -29,7 +29,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /// Checks the cluster at the end of a [MistakeSimulation]. A violation counts only if it persists,
-/// because replicas may still be catching up or being repaired.
+/// because replicas may still be catching up or being repaired. Each violation is listed with the
+/// invariant that it breaks:
 ///
 /// - `LAST_COPY_DESTROYED`: an acknowledged record of which the steps left an intact copy is
 ///   readable, or can be exported from a data directory or the backup.

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /// The machines and the metadata quorum of a [MistakeSimulation]. Its methods that wait run the
-/// simulation's events, and must not be called from one.
+/// simulation's events, and must not be called from within an event.
 final class MistakeCluster {
     static final UUID CLUSTER_ID = new UUID(0x1111, 0x2222);
 

@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 
-/// Records what the steps of a [MistakeSimulation] have destroyed themselves, so that the checks
-/// blame Weir only for the rest.
+/// Records the data that the operator mistakes in a [MistakeSimulation] have destroyed directly,
+/// such as by wiping a disk, so that [MistakeChecker] blames Weir only for other losses.
 final class MistakeLedger {
     private final MistakeCluster cluster;
     private final MistakeWorkload workload;

@@ -16,8 +16,8 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/// Carries the replication messages of one [MistakeProcess], in order and without losses, to the
-/// addresses in its metadata.
+/// The simulated network for the replication messages of one broker ([MistakeProcess]). It delivers
+/// them in order and without losses, to the addresses in that broker's metadata.
 final class MistakeLinks implements ReplicaLinks {
     private final MistakeCluster cluster;
     private final MistakeProcess sender;

@@ -33,10 +33,12 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
-/// Runs the commands of a [MistakeSimulation]. The operator confirms whatever a command asks, but
-/// never discards records or acknowledges a loss, because the checks expect both to remain.
+/// Simulates the operator who runs `weir` commands in a [MistakeSimulation]. The operator confirms
+/// whatever a command asks, but never discards records or acknowledges a loss, because the checks
+/// expect both to remain.
 ///
-/// The commands themselves need files or gRPC, so this class calls their steps in the same order.
+/// The real commands need files or gRPC, which the simulation lacks, so this class performs their
+/// steps itself, in the same order.
 final class MistakeOperator {
     private static final int STEP_TIMEOUT_MS = 1_000;
 

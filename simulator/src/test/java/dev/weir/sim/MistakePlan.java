@@ -19,8 +19,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// The cluster and the steps of one [MistakeSimulation]. Any step can follow any other, but most
-/// are chosen among those that depend on the state that the previous one leaves.
+/// The cluster's layout and the sequence of operator mistakes, or *steps*, for one
+/// [MistakeSimulation]. Any step can follow any other, but most are chosen among those that depend
+/// on the state that the previous one leaves.
 ///
 /// @param voterCount the nodes 1 to `voterCount` form the cluster, and the others are observers
 record MistakePlan(int nodeCount, int voterCount, int replicationFactor, List<Step> steps) {

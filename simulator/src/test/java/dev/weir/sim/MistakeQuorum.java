@@ -35,10 +35,12 @@ import java.util.function.Predicate;
 /// image that it has received.
 ///
 /// A majority of voters with intact logs elects the one with the latest image. Without such a
-/// majority, all voters must run. The latest of their images is then elected if a majority has one,
-/// which may roll the metadata back, and the cluster forms again if none has one. [VoterSimulation]
-/// tests the real rules of these elections. The controller's `RollbackGuard` receives the calls of
-/// the observers, as in `ControllerEventLoop`.
+/// majority, an election needs all voters to be running. If a majority of them still has an image,
+/// the voter with the latest one is elected, which may roll the metadata back. If none has an
+/// image, a new cluster is formed.
+///
+/// [VoterSimulation] tests the real rules of these elections. The controller's `RollbackGuard`
+/// receives the calls of the observers, as in `ControllerEventLoop`.
 final class MistakeQuorum {
     private static final int TICK_MS = 50;
     private static final int SESSION_MS = 400;

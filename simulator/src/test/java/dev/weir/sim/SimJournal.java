@@ -10,7 +10,8 @@ import dev.weir.replica.JournalQueue;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/// Gives the data directories of simulated nodes a journal, which is small enough to fill up.
+/// Gives the data directories of simulated nodes a write-ahead journal, which is small enough to
+/// fill up.
 final class SimJournal {
     private static final JournalConfig CONFIG = new JournalConfig(512, 4 << 10, 8);
 

@@ -16,8 +16,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Sends requests with identities that are not its own or do not exist yet. None may be accepted,
-/// and none may affect the application that holds the identity.
+/// A simulated client that sends transactional requests with a producer id and epoch that belong to
+/// another application or have not been assigned yet. No such request may be accepted, or affect
+/// the other application.
 final class SimMisbehavingClient implements SimulationEngine.Process {
 
     /// A sequence number that no producer reaches, so that a batch with it is never stored.

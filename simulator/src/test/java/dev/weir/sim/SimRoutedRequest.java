@@ -21,7 +21,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /// One request or stream of [LeaderSearchSimulation] on one node's [LeaderRouter]. A stream is
-/// presented as a request that never succeeds.
+/// modeled as a request that never succeeds.
 final class SimRoutedRequest implements Route.Listener {
 
     /// The three cases of the router.

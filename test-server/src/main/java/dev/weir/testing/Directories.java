@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// Operations on directories that other processes change concurrently.
+/// File operations on directories that other processes may change at the same time.
 final class Directories {
 
     private Directories() {}

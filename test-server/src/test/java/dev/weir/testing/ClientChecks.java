@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Exercises a server with both clients.
+/// Checks that a test server works with both Kafka's and Weir's Java client.
 final class ClientChecks {
 
     private ClientChecks() {}

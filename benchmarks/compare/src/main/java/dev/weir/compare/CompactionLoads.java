@@ -12,7 +12,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.IntStream;
 
-/// The loads of the `growth` benchmark that compact one partition. Not thread-safe.
+/// The workloads with which the `growth` benchmark measures log compaction on a single partition.
+/// Not thread-safe.
 final class CompactionLoads {
     private static final BenchmarkMetric SIZE_RATIO =
             new BenchmarkMetric("maxSizeRatio", "max size / live data", 2);

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// The measurements of an [EverydayScenario], by load and target. Not thread-safe.
+/// The measurements of an [EverydayScenario], by workload and system under test. Not thread-safe.
 final class EverydayResults {
     static final BenchmarkMetric RATE = AlternatingRunner.RECORDS_PER_SECOND;
     static final BenchmarkMetric P50 = new BenchmarkMetric("p50Ms", "p50 ms", 1);

@@ -4,7 +4,8 @@ package dev.weir.compare;
 import java.util.List;
 import java.util.Locale;
 
-/// A kind of state that the `growth` benchmark increases, with its three default sizes.
+/// A workload of the `growth` benchmark. Each increases one kind of cluster state, such as the
+/// number of partitions, and is measured at three sizes by default.
 enum GrowthLoad {
     /// Open connections to one node.
     CONNECTIONS(500, 2_000, 8_000),

@@ -26,7 +26,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
-/// Runs one [GrowthLoad] on a new cluster with Kafka's clients. Not thread-safe.
+/// Runs one workload of the `growth` benchmark ([GrowthLoad]) on a new cluster with Kafka's
+/// clients. Not thread-safe.
 final class GrowthLoadGenerator implements AutoCloseable {
 
     private static final int NODES = BenchmarkClusterOptions.NODES;

@@ -23,8 +23,9 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.concurrent.ExecutionException;
 
-/// A blocking connection for single Kafka requests. Thousands of real clients would load the
-/// machine more than the cluster. Not thread-safe.
+/// A blocking connection that sends individual Kafka requests. Benchmarks use it to imitate
+/// thousands of clients, because that many real clients would load the machine more than the
+/// cluster does. Not thread-safe.
 final class RawKafkaConnection implements AutoCloseable {
     private static final int TIMEOUT_MS = 60_000;
     private static final int RETRY_DELAY_MS = 50;

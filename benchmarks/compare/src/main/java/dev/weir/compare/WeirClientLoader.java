@@ -10,8 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 
-/// Loads Weir's Java client from this repository's build, apart from Kafka's libraries, whose
-/// versions conflict with its own.
+/// Loads Weir's Java client from this repository's build in a separate class loader, because the
+/// versions of its dependencies conflict with those of Kafka's libraries.
 final class WeirClientLoader extends URLClassLoader {
     private static final String LIBRARY_CLASS = "dev.weir.benchmarks.WeirClientLibrary";
 

@@ -11,9 +11,9 @@ import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.function.BooleanSupplier;
 
-/// The other end of a connection to the console. No other class reads the address or the
-/// certificate from an exchange. Headers such as `X-Forwarded-For` are never used, because any
-/// client can send them.
+/// The address and certificate of a client of the web console. No other class reads them from an
+/// HTTP request. Headers such as `X-Forwarded-For` are never used, because any client can send
+/// them.
 ///
 /// @param certificate the client certificate that the TLS handshake verified, if any
 record ConsolePeer(

@@ -6,9 +6,12 @@ import dev.weir.broker.security.Principal;
 import java.util.HashMap;
 import java.util.Map;
 
-/// A fixed number of slots that the users of the console share. A user gets another one only while
-/// holding fewer than are free, so one user takes at most half of them, the next a quarter, and so
-/// on. Anonymous callers cannot be told apart, and may take all. Thread-safe.
+/// Limits the concurrent calls or streams of the web console, so that one user cannot take them
+/// all.
+///
+/// Each call or stream takes one of a fixed number of slots. A user gets another slot only while
+/// holding fewer than are free, so the first user takes at most half of them, the next a quarter,
+/// and so on. Anonymous callers cannot be told apart, and may take all slots. Thread-safe.
 final class SharedSlots {
     private final Map<Principal, Integer> held = new HashMap<>();
     private int free;

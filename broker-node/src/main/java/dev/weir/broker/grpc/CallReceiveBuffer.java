@@ -21,8 +21,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// Charges the bytes that one gRPC call has received and its handler has not, and slows the client
-/// down if they do not fit.
+/// Accounts for the request bytes that have arrived for one gRPC call but have not reached its
+/// handler yet. They count against the client's memory budget, and HTTP/2 flow control slows the
+/// client down when that budget is full.
 ///
 /// A call that is not being read holds at most its [ReceiveWindow]. A message that is larger than
 /// the window is charged as it arrives. If that charge does not fit, a stream waits with its window

@@ -13,8 +13,9 @@ import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// The listener of a call whose handler starts later. It holds the call's events until then. No
-/// message arrives earlier, because only the handler requests them.
+/// A placeholder listener for a gRPC call whose handler has not started yet. It holds the call's
+/// events until the handler starts. It never has to hold a message, because gRPC delivers messages
+/// only when the handler requests them.
 ///
 /// Not thread-safe: confined to the call's event loop.
 final class DeferredCallListener<Q> extends ServerCall.Listener<Q> {

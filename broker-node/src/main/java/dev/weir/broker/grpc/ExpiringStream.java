@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// A streaming call that ends with `CREDENTIALS_EXPIRED` when its login does.
+/// Wraps a streaming gRPC call, and ends it with `CREDENTIALS_EXPIRED` when the client's
+/// credentials are no longer valid.
 ///
 /// From then on no further request is read. A stream that has registered with [#register] is
 /// stopped as at a shutdown, so it first sends the acknowledgements that are due. Any other stream

@@ -3,8 +3,8 @@ package dev.weir.broker.grpc;
 
 import io.netty.buffer.ByteBuf;
 
-/// Finds the position of the latest message in the bytes that a gRPC call receives. Positions count
-/// from the start of the call.
+/// Follows the message boundaries in the bytes that a gRPC call receives, to find the position of
+/// the latest message. A position is a number of bytes from the start of the call.
 ///
 /// Not thread-safe.
 final class GrpcMessageScanner {

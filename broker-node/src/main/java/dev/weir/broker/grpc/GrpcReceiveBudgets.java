@@ -4,8 +4,8 @@ package dev.weir.broker.grpc;
 import dev.weir.broker.limits.MemoryBudget;
 import dev.weir.common.ResourceOwner;
 
-/// The budgets for gRPC calls, and for the bytes that they have received and their handlers have
-/// not. Kafka connections use `buffers` and `connections` too.
+/// The memory budgets that limit open gRPC calls, and the request bytes that have arrived but have
+/// not reached a handler yet. Kafka connections share the budgets `buffers` and `connections`.
 ///
 /// @param buffers for what streams have received within their initial flow-control window
 /// @param windows for the larger windows, which are reserved

@@ -18,8 +18,8 @@ import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/// Limits the bytes and streams of an HTTP/2 connection until it is admitted, and then removes
-/// itself.
+/// Limits the bytes and streams that an HTTP/2 client may use before it has logged in. Once the
+/// listener has admitted the connection, this handler removes itself from the Netty pipeline.
 ///
 /// A client with a password or token sends its messages without waiting for the outcome of its
 /// login. At a limit, the gate therefore only stops reading while a login is being checked, and

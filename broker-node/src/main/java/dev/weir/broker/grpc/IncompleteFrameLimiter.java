@@ -13,8 +13,11 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 
 import org.jspecify.annotations.Nullable;
 
-/// Charges the HTTP/2 frame that a connection has partly received, unless the window of its call is
-/// reserved. Flow control applies to a frame only once it is complete.
+/// Counts a partly received HTTP/2 frame against the client's memory budget, and closes the
+/// connection if it does not fit.
+///
+/// Flow control applies only to complete frames, so it does not limit this memory. A frame is not
+/// counted if its call has already reserved enough memory for it.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class IncompleteFrameLimiter extends ChannelInboundHandlerAdapter {

@@ -12,13 +12,13 @@ import io.netty.handler.codec.http2.Http2Stream;
 
 import java.util.concurrent.TimeUnit;
 
-/// Sizes the HTTP/2 flow-control window of one call, which is what the call can receive while it is
-/// not being read.
+/// Chooses the size of one gRPC call's HTTP/2 flow-control window. The window is the amount of data
+/// that the node may have to buffer while the call's handler is not reading.
 ///
-/// A window starts small. It grows when the call reads half of it within a second, and is then
-/// reserved in the owner's budget. It takes at most an eighth of what the owner can still get, so
-/// the windows of many busy calls shrink to equal sizes. A window cannot be taken back; it shrinks
-/// as the client uses it.
+/// A window starts small, and grows when the handler reads half of it within a second. The larger
+/// window is reserved in the client's memory budget. It takes at most an eighth of the memory still
+/// available to that client, so that many busy calls end up with windows of equal size. Bytes that
+/// were granted cannot be revoked, so a window shrinks only as the client sends data.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 final class ReceiveWindow {

@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/// Subjects the calls of the public API to the [RequestScheduler], also if another node has
-/// forwarded them. While the event loop is busy, a handler's request for the next message is
-/// delayed, so that the message stays in the transport.
+/// Keeps client requests over gRPC from monopolizing an event loop, by passing them through the
+/// [RequestScheduler]. This includes requests that another node has forwarded. While the loop is
+/// busy, a call's next message stays in the transport instead of being delivered to its handler.
 ///
 /// Thread-safe.
 public final class RequestSchedulingInterceptor implements ServerInterceptor {

@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/// Applies client quotas to one Kafka connection (KIP-219). A response is sent at once with
-/// `throttle_time_ms`, and the next request of the same API waits only for as long as the client
-/// has not. All request versions are treated alike, as in Kafka.
+/// Applies client quotas to one Kafka connection (KIP-219). When a client exceeds its quota, the
+/// response is sent at once with `throttle_time_ms`. If the client sends another request of the
+/// same API before that time has passed, the node delays it for the remainder. All request versions
+/// are treated alike, as in Kafka.
 ///
 /// A Produce request waits before it is read, so it holds no memory. A Fetch request waits for at
 /// most [#MAX_FETCH_DELAY_MS] and then gets an empty response, so it cannot time out or hold up the

@@ -20,8 +20,9 @@ import org.apache.kafka.common.protocol.types.RawTaggedField;
 import java.util.List;
 import java.util.Optional;
 
-/// Carries a client's [ContextHeader] from a gateway to another node, as a tagged header field of
-/// the ApiVersions request that opens the connection. Older nodes ignore the field.
+/// Passes a Kafka client's identity along when this node relays the client's requests to another
+/// node (gateway mode). The [ContextHeader] is sent as a tagged header field of the ApiVersions
+/// request that opens the connection. Older nodes ignore the field.
 public final class ContextField {
 
     /// Far above the tags that Kafka assigns.

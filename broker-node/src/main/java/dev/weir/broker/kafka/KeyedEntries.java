@@ -3,8 +3,10 @@ package dev.weir.broker.kafka;
 
 import org.apache.kafka.common.message.ProduceRequestData;
 
-/// Marks Weir's implementation of the keyed lists in Kafka's messages, with which parsing a request
-/// and building a response take time proportional to the number of entries, whatever their keys.
+/// A marker for Weir's replacement of `ImplicitLinkedHashCollection`, the collection in which
+/// Kafka's generated messages hold entries that have a key. With the replacement, parsing a request
+/// and building a response take linear time, even if a client chooses keys whose hash codes
+/// collide.
 ///
 /// Kafka's generated messages name the list's class, so the implementation has that name and must
 /// precede `kafka-clients` on the class path. Handlers only iterate over these lists and append to

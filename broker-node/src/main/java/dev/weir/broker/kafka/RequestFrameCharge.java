@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.Executor;
 
-/// Acquires the memory of one [RequestFrame] in steps, as its array grows, and decides whether the
-/// frame arrives too slowly to keep it.
+/// Reserves memory for a Kafka request that is still arriving ([RequestFrame]), step by step as its
+/// buffer grows. It also detects a request that arrives so slowly that it should not keep that
+/// memory.
 ///
 /// Not thread-safe: used only on the connection's event loop.
 final class RequestFrameCharge {

@@ -18,12 +18,13 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// Decides which records a backup drops, and commits the run. No other class replaces the manifest,
-/// and [BackupDirectory] deletes only what the manifest does not refer to.
+/// Completes a run of `weir backup create`: decides which previously backed-up records may be
+/// deleted, and writes the new manifest. No other class replaces the manifest, and
+/// [BackupDirectory] deletes only what the manifest does not refer to.
 ///
-/// It compares the old and the new segments, so it does not depend on how a run arrived at them. A
-/// version of a topic is dropped only with one of these kinds of evidence, and is otherwise kept as
-/// a former version:
+/// A backup can hold several *versions* of a topic, for example after the topic was deleted and
+/// created again. An older version may be the last copy of its records. This class therefore
+/// compares the old and the new segments itself, and drops a version only in one of these cases:
 ///
 /// - A later version has all its records, except those below the log start offset of the same log.
 /// - Compaction explains why a later version lacks records.

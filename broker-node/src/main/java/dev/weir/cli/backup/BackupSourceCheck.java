@@ -11,8 +11,9 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Keeps a cluster that was formed again or rolled back from updating a backup, which may be the
-/// last copy of what that cluster has lost (ADR 0045).
+/// Checks that a cluster's metadata descends from the metadata that a backup last saw, before the
+/// backup is updated. A cluster that was recreated from empty disks or restored to an older state
+/// is refused, because the backup may be the last copy of what it has lost (ADR 0045).
 ///
 /// @param root the backup directory
 record BackupSourceCheck(Admin admin, ClusterRetrier retrier, Path root) {

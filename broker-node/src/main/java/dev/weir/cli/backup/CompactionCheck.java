@@ -8,7 +8,9 @@ import dev.weir.record.RecordReader;
 import java.util.HashMap;
 import java.util.UUID;
 
-/// Compares the keys of two copies of a compacted partition. Not thread-safe.
+/// Checks whether compaction explains why a newer backup of a partition lacks records of an older
+/// one. It does if the newer backup has the last record of every key, or a later one. Deleted keys
+/// may be absent. Not thread-safe.
 ///
 /// It holds a bounded number of keys in memory, and reads the files several times if there are
 /// more.

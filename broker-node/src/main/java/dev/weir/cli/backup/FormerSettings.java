@@ -13,8 +13,9 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// The ACLs, quotas, blocked users and groups of earlier runs, which a backup saves before a run
-/// removes any of them. Each copy is a manifest without records. Not thread-safe.
+/// Preserves the ACLs, quotas, blocked users and consumer groups that an update of a backup would
+/// remove. Before a run of `weir backup create` removes any of them, the previous state is saved as
+/// a manifest without records. Not thread-safe.
 public final class FormerSettings {
     static final String SECURITY = "security";
     static final String GROUPS = "groups";

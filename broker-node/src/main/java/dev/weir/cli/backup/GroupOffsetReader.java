@@ -21,7 +21,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/// Reads the committed offsets of all groups for one run. Not thread-safe.
+/// Reads the committed offsets of all consumer groups for one run of `weir backup create`. Not
+/// thread-safe.
 final class GroupOffsetReader {
     private final Admin admin;
     private final ClusterRetrier retrier;

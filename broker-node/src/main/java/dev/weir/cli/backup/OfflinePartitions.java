@@ -10,8 +10,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Tracks the partitions without a leader, so that a run copies the others first and waits once for
-/// all of these. Thread-safe.
+/// Tracks the partitions that have no leader during a backup. The backup copies the other
+/// partitions first, and then waits once for all offline ones instead of once for each.
+/// Thread-safe.
 final class OfflinePartitions {
     static final long REFRESH_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
 

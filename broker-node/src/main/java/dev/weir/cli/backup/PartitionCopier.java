@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/// Runs the partition tasks of one run. A partition that the cluster cannot serve is recorded as
-/// missing, and does not keep the others from being copied. Not thread-safe, except for
-/// [#isDeleted].
+/// Copies the partitions of a cluster into a backup, by running a [PartitionBackupTask] for each. A
+/// partition that the cluster cannot serve is recorded as missing, and does not keep the others
+/// from being copied. Not thread-safe, except for [#isDeleted].
 final class PartitionCopier {
     /// How long a run waits for the transactions that are open at its start, unless the retry
     /// timeout is shorter.

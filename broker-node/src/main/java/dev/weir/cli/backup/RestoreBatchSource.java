@@ -12,7 +12,8 @@ import java.util.ArrayList;
 import java.util.Deque;
 
 /// Yields the batches that restore one partition: the backed-up batches without their producer ids,
-/// and empty batches for all other offsets from 0 to the end offset, including those of markers.
+/// and empty batches for all other offsets from 0 to the end offset, including those of transaction
+/// markers.
 ///
 /// The sequence depends only on the backup, so that a resumed restore can compare it with what the
 /// cluster already has. Not thread-safe.

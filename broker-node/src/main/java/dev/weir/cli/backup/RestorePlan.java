@@ -13,7 +13,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// The changes that a restore makes. All of them have been checked against the cluster.
+/// The changes that `weir backup restore` will make, after they have been checked against the
+/// target cluster.
 ///
 /// @param topics sorted by name
 /// @param groupConfigs the configuration overrides to set, by group

@@ -7,8 +7,9 @@ import dev.weir.record.RecordBatchFormat;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/// The checksum of a backup segment. It chains the header fields that a batch's own CRC does not
-/// cover, and that CRC. Unlike a checksum of the file, it can be extended without reading the file.
+/// The checksum of a backup segment. It is a running checksum over each batch's CRC and the header
+/// fields that this CRC does not cover. Unlike a checksum of the file, it can be extended without
+/// reading the file.
 final class SegmentChecksum {
     /// The checksum of a segment without batches.
     static final int INITIAL = 0;

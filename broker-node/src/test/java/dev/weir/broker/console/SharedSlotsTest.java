@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.stream.IntStream;
 
-/// Tests how users share the console's calls and streams.
+/// Tests how the web console's limit on concurrent calls and streams is divided among users.
 class SharedSlotsTest {
     private static final Principal ALICE = new Principal.User("alice");
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Tests the order in which a stream ends when its login does.
+/// Tests the order of the steps that close a gRPC stream when its client's credentials expire.
 class ExpiringStreamTest {
 
     private final List<String> events = new ArrayList<>();

@@ -22,7 +22,8 @@ import java.util.ListIterator;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/// Compares Weir's keyed lists with those of `kafka-clients`, which another class loader provides.
+/// Tests that Weir's replacements of Kafka's `ImplicitLinkedHashCollection` classes behave like the
+/// originals, which a separate class loader loads from `kafka-clients`.
 class KeyedEntriesTest {
 
     private static final List<String> KEYS = List.of("AaAa", "AaBB", "BBAa", "a", "b", "c", "");

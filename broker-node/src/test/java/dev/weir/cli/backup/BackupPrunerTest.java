@@ -28,7 +28,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Tests which versions of topics a run drops, with real files.
+/// Tests which older copies of topics an update of a backup deletes and which it keeps, with real
+/// files.
 class BackupPrunerTest {
     private static final BackupListener SILENT =
             new BackupListener() {

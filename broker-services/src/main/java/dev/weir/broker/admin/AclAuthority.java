@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.NavigableSet;
 
-/// The ACLs that the caller of one request may list or change: all of them through a permission on
-/// the cluster, or those that [AclDelegation] allows. Its methods throw [ApiException]. Immutable.
+/// Decides which ACLs the caller of one request may list or change. A caller with the required
+/// permission on the cluster has access to all ACLs. A delegated administrator has access only to
+/// those that [AclDelegation] allows. The methods throw [ApiException]. Immutable.
 final class AclAuthority {
     /// The maximum number of ACLs or filters in a delegated change. It bounds the work of the
     /// checks.

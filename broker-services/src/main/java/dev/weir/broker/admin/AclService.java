@@ -25,8 +25,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Creates, deletes and lists ACLs. Changes require `ALTER` on the cluster and lists `DESCRIBE`, as
-/// in Kafka. A caller with `GRANT` instead is limited by [AclAuthority]. A change completes when
-/// this node has applied it. Thread-safe.
+/// in Kafka. A caller that only has Weir's `GRANT` permission on some resources may manage the ACLs
+/// that [AclAuthority] allows. A change completes when this node has applied it. Thread-safe.
 ///
 /// Every method throws [ApiException] if it rejects the whole request. A large request takes
 /// several metadata batches. ACLs that deny are created first and deleted last, so the steps in

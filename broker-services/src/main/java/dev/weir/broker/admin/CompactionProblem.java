@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.StringJoiner;
 
-/// Describes the replicas of a node whose compaction does not keep up, or cannot remove deleted
-/// keys. Stateless.
+/// Builds the health warning for replicas on a node whose compaction does not keep up, or cannot
+/// remove deleted keys. Stateless.
 public final class CompactionProblem {
 
     private static final String BACKLOG_REMEDY =

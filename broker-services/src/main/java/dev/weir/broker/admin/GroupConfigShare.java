@@ -21,8 +21,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/// Divides [GroupConfigPolicy#maxGroups] among users with a [FairShare]. A configuration has no
-/// stored owner, so it counts for every user that may alter it. Thread-safe.
+/// Keeps one user from using up the limit on consumer groups that have their own configuration
+/// ([GroupConfigPolicy#maxGroups]). Each user gets a [FairShare] of that limit. The metadata does not
+/// record who created a configuration, so it counts for every user that may alter it. Thread-safe.
 final class GroupConfigShare {
 
     /// Everything about a caller on which its permissions depend.

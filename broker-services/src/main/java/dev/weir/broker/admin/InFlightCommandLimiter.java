@@ -15,11 +15,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
-/// Limits the commands that one owner has at the controller through this node.
+/// Limits the number of admin commands that this node has in flight to the controller for one user
+/// or client.
 ///
 /// Many concurrent requests would otherwise fill the controller's queue, and delay the commands of
-/// other users and of nodes. Further commands wait here in order, while their request stays charged
-/// to its owner's memory.
+/// other users and of nodes. Further commands wait here in order, and their requests still count
+/// against the sender's memory budget.
 ///
 /// Thread-safe.
 final class InFlightCommandLimiter {

@@ -6,7 +6,8 @@ import dev.weir.common.TopicIdPartition;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// The quarantine entries of one or more nodes.
+/// The result of listing the quarantine of one or more nodes. Each entry holds records that were
+/// removed from a replica, but kept on disk because they may be the last copy.
 ///
 /// @param entries at most [#MAX_ENTRIES]
 /// @param omittedEntries the number of further entries

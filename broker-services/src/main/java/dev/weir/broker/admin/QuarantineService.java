@@ -38,8 +38,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/// Lists, reads and discards the quarantined records of any node (ADR 0044). An entry's id starts
-/// with the id of its node, which authorizes the request against the entry's topic.
+/// Lists, reads and discards quarantined records on any node. These are records that were removed
+/// from a replica, but kept on disk because they may be the last copy (ADR 0044).
+///
+/// The id of a quarantine entry starts with the id of the node that stores it. That node checks the
+/// caller's permissions on the entry's topic.
 ///
 /// Thread-safe; never blocks. Methods throw or fail with an [ApiException].
 public final class QuarantineService {

@@ -33,7 +33,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /// One call of the [VoterChangeService]. It reads the voters from the quorum leader, checks the
-/// target nodes, plans the steps, starts the quorum members of the new voters, and then has the
+/// target nodes, plans the steps, starts the Raft servers of the new voters, and then has the
 /// leader commit one step after another.
 ///
 /// Blocks its thread. Failures are thrown as [ApiException].

@@ -20,11 +20,11 @@ import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/// Holds the place of one connection in its listener's [ConnectionAdmission], and closes the
-/// connection if it is not admitted in time.
+/// Represents one connection in its listener's connection limits ([ConnectionAdmission]), and
+/// closes the connection if it has not logged in and been admitted in time.
 ///
-/// A connection that the limit has rejected stays in the pool of pending ones until it is closed,
-/// so that its protocol can send an error. Thread-safe; never blocks.
+/// A connection that is rejected at the limit still counts as pending until it is closed, so that
+/// the client can be sent an error first. Thread-safe; never blocks.
 public final class ConnectionSlot {
 
     /// The time within which a client must log in.

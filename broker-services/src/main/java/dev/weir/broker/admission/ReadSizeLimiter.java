@@ -10,8 +10,8 @@ import io.netty.util.UncheckedBooleanSupplier;
 
 import java.util.function.IntUnaryOperator;
 
-/// Lets a connection's protocol shorten each read from the socket, so that the bytes for which the
-/// node has no memory stay in the kernel.
+/// Lets a protocol handler limit the size of each read from its socket. Bytes for which the node
+/// has no memory then stay in the kernel's receive buffer.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 @SuppressWarnings("deprecation") // Netty's current interfaces extend the deprecated Handle.

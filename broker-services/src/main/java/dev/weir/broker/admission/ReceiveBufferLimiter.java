@@ -17,10 +17,10 @@ import java.util.function.Supplier;
 /// Limits the bytes that one connection has read from its socket and cannot process yet: incomplete
 /// TLS records and frames, and the requests behind one that waits.
 ///
-/// While its owner holds little of the budget, a connection is read in large pieces. After that, a
-/// read takes only what the protocol expects and 4 KiB more, so each further connection under
-/// backpressure holds at most that, or one TLS record. A connection is closed only if even that
-/// does not fit.
+/// These bytes count against the client's memory budget. While the client uses little of it, the
+/// socket is read in large pieces. As the budget fills, a read takes only the bytes that the
+/// protocol expects next plus 4 KiB, so each further stalled connection holds at most that much, or
+/// one TLS record. A connection is closed only if even that does not fit.
 ///
 /// Not thread-safe: its state is confined to the connection's event loop.
 public final class ReceiveBufferLimiter {

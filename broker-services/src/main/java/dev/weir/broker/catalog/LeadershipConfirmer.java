@@ -28,8 +28,9 @@ import java.util.concurrent.TimeUnit;
 /// Confirms that a partition had no newer leader when a request arrived. A leader that was cut off
 /// or paused cannot tell that from its own state.
 ///
-/// It brings the local metadata up to date with other nodes, by the rules of [LeadershipQueries],
-/// and then looks up the leader epoch. It writes nothing to the metadata log.
+/// It therefore queries other nodes until the local metadata is known to be recent enough
+/// ([LeadershipQueries]), and then looks up the leader epoch. It writes nothing to the metadata
+/// log.
 ///
 /// Thread-safe; never blocks. All state is confined to the executor.
 public final class LeadershipConfirmer {

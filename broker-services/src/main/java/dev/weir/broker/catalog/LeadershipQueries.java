@@ -8,12 +8,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 
-/// Tracks the queries of a [LeadershipConfirmer], and decides whether they show that the local
-/// metadata has every leader that had served clients when a request arrived.
+/// Decides when a partition leader can be sure that it had not been replaced at the time a request
+/// arrived. For that, its metadata must include every leader that had served clients by then. This
+/// class tracks the queries that a [LeadershipConfirmer] sends to establish this.
 ///
 /// A query goes to a node or to the controller. It succeeds when the local metadata has become as
-/// new as that target's, and counts only for requests that arrived before it started. Either of
-/// these is sufficient:
+/// new as that target's, and counts only for requests that arrived before it started. Successful
+/// queries to either of these sets are sufficient:
 ///
 /// - **All replicas of the partition.** The first successor of the leader is one of them, and has
 ///   applied its election before it serves anything. This needs no controller.

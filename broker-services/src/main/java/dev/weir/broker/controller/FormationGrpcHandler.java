@@ -12,7 +12,8 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// Implements `weir.internal.v1.FormationService`. Runs on event loops and does not block.
+/// Implements `weir.internal.v1.FormationService`, through which starting nodes ask each other
+/// whether their cluster already exists. Runs on event loops and does not block.
 public final class FormationGrpcHandler extends FormationServiceGrpc.FormationServiceImplBase {
     private final Supplier<FormationState> state;
 

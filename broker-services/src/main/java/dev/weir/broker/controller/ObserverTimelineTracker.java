@@ -13,8 +13,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/// Remembers the positions with which observers have called this voter, in order to report those
-/// that its metadata does not continue (ADR 0045). Thread-safe.
+/// Detects observers that have applied metadata which this voter's history does not contain, for
+/// example because the voter was restored from an older copy (ADR 0045).
+///
+/// An observer's calls identify the last metadata that it has applied. This class remembers those
+/// positions, so that mismatches can be reported. Thread-safe.
 public final class ObserverTimelineTracker {
 
     /// How long a call is remembered.

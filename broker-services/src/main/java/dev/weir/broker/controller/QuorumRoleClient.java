@@ -25,8 +25,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/// A gRPC client for the [QuorumRoleAdmin] of one node. Each call has its own connection, because
-/// calls are rare and may go to nodes that are not in the metadata. Thread-safe.
+/// A gRPC client that reads and changes another node's role in the metadata quorum
+/// ([QuorumRoleAdmin]). Each call has its own connection, because calls are rare and may go to
+/// nodes that are not in the metadata. Thread-safe.
 ///
 /// @param address the node's internal address; empty if unknown, in which case every call fails
 /// @param channelFactory opens a new channel, which this class shuts down

@@ -27,11 +27,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
-/// A node's [MetadataSource]. It reads from one [MetadataReplica] at a time, which is exchanged
-/// when the node joins or leaves the quorum. Subscriptions, watches, commands in flight and the
-/// heartbeat session outlive the exchange.
+/// Gives a node continuous access to the cluster metadata while it changes between voter and
+/// observer. A voter reads its own Raft log, and an observer receives updates from a voter. This
+/// class switches between those two kinds of [MetadataReplica] without interrupting subscriptions,
+/// watches, commands in flight or the heartbeat session.
 ///
-/// Thread-safe. Images are published on the thread of the replica, or on the one that exchanges it.
+/// Thread-safe. Images are published on the thread of the replica, or on the one that switches
+/// replicas.
 public final class SwitchableMetadataSource implements MetadataSource, AutoCloseable {
     private final ImagePublisher publisher = new ImagePublisher();
     private final RemoteControllerGateway gateway;

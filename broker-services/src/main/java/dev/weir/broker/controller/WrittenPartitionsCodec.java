@@ -9,7 +9,8 @@ import dev.weir.metadata.controller.core.Heartbeat;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/// Encodes and decodes [Heartbeat#writtenPartitions]. Stateless.
+/// Encodes and decodes the set of recently written partitions that a broker reports to the
+/// controller ([Heartbeat#writtenPartitions]). Stateless.
 final class WrittenPartitionsCodec {
     private WrittenPartitionsCodec() {}
 

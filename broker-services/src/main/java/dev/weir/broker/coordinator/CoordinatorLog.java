@@ -27,8 +27,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// A shard's access to its partition during one leader epoch. It first replays the whole log and
-/// then appends records to it.
+/// Reads and writes one partition of a coordinator's internal topic, such as `__consumer_offsets`,
+/// during one leader epoch. It first replays the whole log and then appends records to it.
 ///
 /// Not thread-safe: used on the coordinator thread, where its [Owner] is also called.
 final class CoordinatorLog<R> {

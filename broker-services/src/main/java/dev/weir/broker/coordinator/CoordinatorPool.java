@@ -17,11 +17,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
-/// Spreads the shards of one coordinator over threads, each of which has a [CoordinatorRuntime].
+/// Runs the group or transaction coordinator on several threads. Each thread has a
+/// [CoordinatorRuntime], which serves some partitions of the coordinator's internal topic.
 ///
-/// A partition always has the same thread, so the events of a key keep their order. A thread has
-/// consecutive partitions: leaders are assigned in rotation, so with every third partition on one
-/// thread, a node in a cluster of three would use only one of three threads.
+/// A partition always has the same thread, so the events of a group or transactional id keep their
+/// order. Each thread gets a range of consecutive partitions. Assigning them round-robin would
+/// coincide with the assignment of leaders: with three nodes and three threads, all partitions that
+/// a node leads would share one thread.
 ///
 /// Thread-safe; never blocks. The owner must subscribe the pool to metadata changes.
 public final class CoordinatorPool<

@@ -28,8 +28,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Takes requests to the coordinator of a key, which is the leader of the key's partition of a
-/// [CoordinatorTopic]. Creates the topic when the first key needs it.
+/// Routes requests to the coordinator of a key, such as a group id or transactional id. The
+/// coordinator is the leader of the key's partition of a [CoordinatorTopic]. Creates the topic when
+/// the first key needs it.
 ///
 /// Thread-safe; never blocks.
 ///

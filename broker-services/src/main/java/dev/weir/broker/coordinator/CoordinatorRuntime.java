@@ -25,10 +25,12 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 
-/// Runs a [CoordinatorShard] for each partition of a [CoordinatorTopic] that this node leads. A
-/// shard receives events only after the whole log has been replayed, and its effects are delivered
-/// only after all earlier records are committed. The next coordinator therefore knows everything
-/// that a client has been told.
+/// Runs a state machine ([CoordinatorShard]) for each partition of a coordinator's internal topic
+/// that this node leads, like Kafka's class of the same name.
+///
+/// A shard receives events only after the whole log has been replayed. Its responses and other
+/// effects are delivered only after all earlier records are committed. The next coordinator
+/// therefore knows everything that a client has been told.
 ///
 /// Thread-safe. All work and all listener calls run on the thread of the [CoordinatorEnvironment].
 /// The owner must subscribe the runtime to metadata changes.

@@ -8,7 +8,8 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
-/// The resources with which a node runs each of its coordinators.
+/// Specifies how a node runs its group and transaction coordinators: the number of threads, the
+/// environment of each thread, and the limit on the state that they load.
 ///
 /// @param count the most threads for one coordinator; at least 1
 /// @param environments creates the environment of one thread

@@ -9,11 +9,12 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// Holds a coordinator's [DiskReserveShare] for each disk that is nearly full.
+/// Holds one [DiskReserveShare] for each nearly full disk on which a coordinator stores its state.
+/// That object divides the disk's remaining space among clients.
 ///
-/// Shards on different threads must not admit writes for the same space, so a shard runs under the
-/// lock of its share. While a disk has ample space, its shards have no common share and run in
-/// parallel. Thread-safe.
+/// The coordinator's shards, one for each partition, run on several threads, and must not promise
+/// the same free space twice. A shard therefore runs under the lock of its disk's object. While a
+/// disk has ample space, its shards share no object and run in parallel. Thread-safe.
 final class DiskReserveShares {
     private final Map<UUID, DiskReserveShare> byDirectory = new ConcurrentHashMap<>();
 

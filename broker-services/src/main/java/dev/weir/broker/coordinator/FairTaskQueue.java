@@ -10,8 +10,8 @@ import java.util.LinkedHashMap;
 import java.util.Queue;
 import java.util.SequencedMap;
 
-/// A queue that serves the owners of its tasks in turn, and the tasks of each owner in order. The
-/// client ids of an address share that address's turns.
+/// A task queue that serves users round-robin, and the tasks of each user in order. Without
+/// authentication, each IP address counts as one user, whose turns are shared by its client ids.
 ///
 /// Not thread-safe.
 final class FairTaskQueue {

@@ -22,12 +22,12 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/// The environment of a coordinator on a running node, with one dedicated thread, which starts with
-/// the first task.
+/// The production [CoordinatorEnvironment]. It runs a coordinator's tasks on one dedicated thread,
+/// which starts with the first task.
 ///
-/// The tasks of clients wait in a [FairTaskQueue], and only one of them at a time in the thread's
-/// own queue. An owner's backlog therefore delays neither other owners nor commits and timers. The
-/// queues hold only the in-flight events of streams and calls, which their senders bound.
+/// Client tasks wait in a [FairTaskQueue], and are passed to the thread one at a time. One client's
+/// backlog therefore delays neither other clients nor commits and timers. The queues need no limit,
+/// because streams and calls already limit the events that they have in flight.
 public final class NodeCoordinatorEnvironment implements CoordinatorEnvironment, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(NodeCoordinatorEnvironment.class);

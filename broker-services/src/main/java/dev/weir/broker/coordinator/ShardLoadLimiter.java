@@ -16,10 +16,10 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// Keeps a node from loading more coordinator state than its heap can hold (ADR 0050).
 ///
-/// Failures alone never cause that. After a cluster has shrunk or its heaps were reduced, however,
-/// the shards can hold several times their limits. A node that ran out of memory would pass them to
-/// the next node, and stop that one too. Instead, it leaves some shards unloaded and reports them
-/// in the cluster's health.
+/// After a cluster has shrunk or its heaps were reduced, the partitions of a coordinator's topic
+/// can hold several times their memory limits. Node failures alone never cause that. If a node ran
+/// out of memory while loading them, the next leader would load them and fail too. The node
+/// therefore leaves some partitions unloaded, and reports them in the cluster's health.
 ///
 /// Thread-safe; never blocks.
 public final class ShardLoadLimiter {

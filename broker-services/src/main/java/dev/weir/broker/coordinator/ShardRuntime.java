@@ -16,8 +16,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/// Runs the [CoordinatorShard] of one partition for one leader epoch. It replays the log, then
-/// processes events, appends the resulting records and delivers the effects until it is closed.
+/// Runs the state machine ([CoordinatorShard]) of one partition of a coordinator's topic for one
+/// leader epoch. It replays the log, then processes events, appends the resulting records and
+/// delivers the responses and other effects until it is closed.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class ShardRuntime<

@@ -7,7 +7,8 @@ import dev.weir.common.ResourceOwner;
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
 
-/// The calls that wait for this node to load their shards, in the order of their arrival.
+/// Holds, in order of arrival, the requests that wait for a coordinator to load their partition of
+/// its internal topic.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class WaitingCalls {

@@ -5,7 +5,8 @@ import dev.weir.broker.security.RequestedTopic;
 
 import java.util.OptionalInt;
 
-/// The partition that a consumer names, before it is authorized and looked up.
+/// The topic and partition that a read request names, before the node has authorized the request
+/// and resolved the topic.
 ///
 /// @param leaderEpoch the highest leader epoch that the consumer has seen, if any
 public record ReadTarget(RequestedTopic topic, int partition, OptionalInt leaderEpoch) {}

@@ -10,8 +10,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Holds the subscriptions of one fetch stream by id, and charges each to its owner's share of the
-/// node's memory budget for subscriptions.
+/// Holds the partition subscriptions of one gRPC fetch stream by id. Each subscription counts
+/// against the client's share of the node's memory for subscriptions.
 ///
 /// Not thread-safe.
 final class StreamSubscriptions {

@@ -27,7 +27,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
-/// Holds a node's [FormationState], and advances it by polling the other configured nodes.
+/// Finds out whether a node's cluster already exists or must be created, by polling the other nodes
+/// in `cluster.initial.nodes`. It holds the result as a [FormationState].
 ///
 /// [#poll] blocks and is called by one thread. The other methods are thread-safe.
 public final class ClusterFormation {

@@ -35,7 +35,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/// Finds the partitions whose leaders serve a gateway's requests, and opens its sessions.
+/// Supports gateway mode, in which clients reach the cluster through one node that relays their
+/// requests. It finds the partition whose leader must serve a request, and opens a [GatewaySession]
+/// for each client connection.
 ///
 /// Thread-safe; never blocks.
 public final class GatewayService {

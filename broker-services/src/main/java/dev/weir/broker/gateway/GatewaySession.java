@@ -24,8 +24,9 @@ import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
-/// Relays the requests of one client connection. It has its own connections to other nodes, which
-/// receive the client's context when they are opened.
+/// Relays the requests of one client connection to leaders and coordinators on other nodes. Each
+/// session has its own connections to those nodes, and sends the client's identity when it opens
+/// one.
 ///
 /// Not thread-safe: confined to the event loop of the client's connection.
 public final class GatewaySession implements AutoCloseable {

@@ -24,8 +24,8 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/// Limits the TLS handshakes that a gateway has in progress with each node. Further connections
-/// wait for their turn before they connect.
+/// Limits the TLS handshakes that a gateway, a node that relays client requests, has in progress
+/// with each other node. Further connections wait for their turn before they connect.
 ///
 /// A gateway opens connections for each of its clients. When they all reconnect, it would otherwise
 /// exceed the other node's `tls.handshakes.max.per.ip`, which would then also refuse this node's

@@ -25,15 +25,15 @@ import java.util.concurrent.ConcurrentHashMap;
 /// Kafka consumer does (KIP-320).
 ///
 /// After an unclean election, new records take the offsets of the lost ones. An offset whose leader
-/// epoch is below the partition's last unclean epoch is therefore lowered to the end of its epoch
-/// in the leader's log. The stored offset does not change. An offset is returned as it is if it has
-/// no epoch, or if the leader is unavailable, so that one partition cannot stop a whole group. The
-/// consumer also receives the epoch, with which it has the leader validate the offset before it
-/// reads.
+/// epoch is below the partition's last unclean election is therefore lowered to the end of its
+/// epoch in the leader's log. The stored offset does not change. An offset is returned as it is if
+/// it has no epoch, or if the leader is unavailable, so that one partition cannot stop a whole
+/// group. The consumer also receives the epoch, with which it has the leader validate the offset
+/// before it reads.
 ///
-/// The epoch is omitted if the partition has a leader and no later unclean epoch. Some Kafka
-/// clients commit a constant epoch, and a consumer that took over their group would move back to
-/// its end.
+/// If the partition has a leader and has had no unclean election since the offset's epoch, the
+/// epoch is not returned. The reason is that some Kafka clients always commit the same epoch. A
+/// consumer that took over their group and validated that epoch would rewind to where it ended.
 ///
 /// Thread-safe; never blocks. Results do not fail, and are complete on return unless a leader must
 /// be asked.

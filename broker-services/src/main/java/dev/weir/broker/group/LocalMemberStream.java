@@ -23,8 +23,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// The coordinator's end of a member's stream. Converts requests to coordinator events, and effects
-/// to responses.
+/// Connects a group member's stream to the group coordinator on this node. It converts the member's
+/// requests to coordinator events, and the coordinator's output to responses.
 ///
 /// Requests must be sent in the executor of its [RoutedMemberStream], which ends the stream if
 /// [#send] throws an [ApiException], and ignores all responses after the end.

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits;
 
-/// Decides whether an incomplete request that holds memory arrives too slowly. A request may fall
-/// 15 seconds behind a minimum rate, and gains nothing by having been ahead of it. While others
-/// wait for it, it may fall only 2 seconds behind the rate at which it would take 30 seconds, the
-/// default request timeout of Kafka's clients.
+/// Detects a client that sends a request so slowly that the node should stop holding memory for it.
+///
+/// Normally a request may fall 15 seconds behind a minimum transfer rate, and a fast start earns it
+/// no extra time. The rule is stricter while other requests wait for the memory. The request must
+/// then arrive at a rate that completes it in 30 seconds, the default request timeout of Kafka's
+/// clients, and may fall only 2 seconds behind.
 ///
 /// It counts checks instead of reading a clock, so a pause of the node is not held against the
 /// client. Not thread-safe.

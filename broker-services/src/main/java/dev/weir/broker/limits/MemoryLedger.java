@@ -7,9 +7,11 @@ import dev.weir.common.ResourceOwner;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Counts the bytes that each owner holds within its [FairShare] of a limit, and separately its
-/// **excess**: the bytes that it holds beyond that share. The excess does not reduce the shares of
-/// other owners, so an oversized request does not delay them.
+/// Counts the bytes that each owner (a user or client) holds of one memory limit.
+///
+/// An oversized request can take its owner beyond its [FairShare]. Those bytes, the **excess**, are
+/// counted separately and do not reduce the shares of other owners, so that the request does not
+/// delay them.
 ///
 /// Not thread-safe.
 final class MemoryLedger {

@@ -23,8 +23,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Holds the counts and the queues that all owners of a [MemoryBudget] share, and applies the rules
-/// that are described there.
+/// The shared state behind a [MemoryBudget]: the bytes that each user or client holds, and the
+/// requests that wait for memory. It implements the admission rules that [MemoryBudget] describes.
 ///
 /// Thread-safe.
 final class MemoryPool {

@@ -7,17 +7,19 @@ import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.common.ResourceUsage;
 
-/// Limits the sum of several [MemoryBudget]s, whose own limits may then add up to more than the
-/// heap. A budget admits a request only if the owner's share of the parent has space too, so an
-/// owner that fills all budgets at once still leaves memory for the others.
+/// Limits the total memory of several [MemoryBudget]s, so that their individual limits can safely
+/// add up to more than the heap. Each owner (a user or client) has a share of this total. A request
+/// must fit both that share and its own budget, so an owner that fills all budgets at once still
+/// leaves memory for the others.
 ///
-/// An owner's memory of low priority may take four fifths of its share, so that its requests do not
-/// starve. Its other memory stops a little before the share is full. Requests, which can wait, thus
-/// yield to new connections and subscriptions, which cannot.
+/// Requests can wait for memory, but new connections and subscriptions cannot. An owner's requests
+/// therefore stop a little before its share is full. Conversely, the budgets of low priority, such
+/// as those for connections, subscriptions and fetched records, may take only four fifths of the
+/// share, so that requests do not starve.
 ///
-/// One budget at a time may **overdraw** the parent, for a large request that fits neither of its
-/// owner's shares. The sum is thus at most the limit, the small excess of each budget, and that
-/// request.
+/// A large request may fit its owner's share neither here nor in its own budget. One budget at a
+/// time may **overdraw** the total for such a request. Memory use is thus bounded by the limit, the
+/// small excess that each budget allows, and one request.
 ///
 /// Nodes and super users are counted, but only the individual budgets limit them.
 ///

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.limits;
 
-/// Charges the network buffers of one connection or call to its owner: the bytes that the node has
-/// received and has not taken up yet. They cannot wait for memory. The node therefore receives less
-/// at a time as the owner's share fills, and ends the connection or call only if that does not fit.
+/// Counts the bytes that one connection or call has received but not yet processed against its
+/// client's memory budget.
+///
+/// These bytes are already in memory, so they cannot wait for the budget as a request can. Instead,
+/// the node reads less at a time as the client's share fills, and ends the connection or call only
+/// if even that does not fit.
 ///
 /// Not thread-safe.
 public final class ReceiveBufferAccount {

@@ -5,7 +5,8 @@ import dev.weir.broker.metrics.ForwardedRequestMeters;
 import dev.weir.broker.metrics.RequestMeters;
 import dev.weir.broker.security.RequestContext;
 
-/// Selects the limits, memory budgets and meters of a request by its [RequestContext.Source].
+/// Selects the limits, memory budgets and metrics that apply to a request, depending on whether it
+/// comes from a client or from another node ([RequestContext.Source]).
 ///
 /// Requests from other nodes have their own budgets, so that two nodes that forward to each other
 /// cannot deadlock. Only the node that the client contacted counts a request, its errors and its

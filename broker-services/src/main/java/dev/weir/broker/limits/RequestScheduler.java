@@ -22,7 +22,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /// Divides the time of an event loop between client requests and the traffic between nodes, and
-/// among the owners of the requests (ADR 0042).
+/// among the users or clients that send the requests, their *owners* (ADR 0042).
 ///
 /// An event loop serves both clients and other nodes. If it started every request that had arrived,
 /// a burst of requests would delay replication and heartbeats by the length of the burst. Client

@@ -10,7 +10,8 @@ import dev.weir.replica.Partition;
 
 import java.util.Collection;
 
-/// Attributes the heap of a node's log segments to the owners of their topics. Stateless.
+/// Reports the heap that a node's log segments use, broken down by the user that owns each topic.
+/// Stateless.
 public final class SegmentMemory {
 
     /// The name of this resource in a [ResourceUsage].

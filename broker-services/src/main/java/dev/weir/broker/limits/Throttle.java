@@ -18,12 +18,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Future;
 
-/// Applies one quota key to one stream or connection. Its owner asks [#tryAdmit] before it reads a
-/// request or sends records, and then reports the size to [#charge].
+/// Enforces one kind of client quota, such as `producer_byte_rate`, on one stream or connection.
+/// The stream calls [#tryAdmit] before it reads a request or sends records, and then reports the
+/// size to [#charge].
 ///
-/// A throttle waits for the debt that exists when it starts to wait, and is then admitted once
-/// regardless of newer debt. The streams that share a quota are therefore served in turn, and each
-/// adds at most one request to the debt.
+/// Several streams can share a quota. When they have exceeded it, a stream waits only until the
+/// excess that existed at the start of its wait is paid off. It may then make one request, even if
+/// other streams have added more meanwhile. The streams are therefore served in turn, and each
+/// exceeds the quota by at most one request.
 ///
 /// Thread-safe. No callback runs while its lock is held.
 public final class Throttle implements AutoCloseable {

@@ -19,7 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
-/// Sends commands of one author and kind to the controller in order, one metadata batch at a time.
+/// Sends a list of commands that [CommandCombiner] has grouped to the controller, in order and one
+/// metadata batch at a time.
 ///
 /// If a batch fails as a whole, the commands after it are not sent. ACLs rely on this: one that
 /// allows must not take effect without an earlier one that denies.

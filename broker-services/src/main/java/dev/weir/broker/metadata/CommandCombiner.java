@@ -21,8 +21,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/// Sends controller commands of the same author and kind as one [ControllerCommand.Combined], and
-/// gives each its own outcome. A call and a metadata batch cost far more than a record does.
+/// Batches the commands that this node sends to the controller, because a call and a metadata batch
+/// cost far more than one more record. Commands of the same kind from the same caller are sent as
+/// one [ControllerCommand.Combined], and each still gets its own result.
 ///
 /// - The commands that are submitted within [#together] are sent when it ends.
 /// - Any other command is sent at once, unless one like it is in flight. It then waits for that

@@ -10,12 +10,13 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Decides whether a starting node may open its replicas under the cluster's metadata (ADR 0045).
+/// Checks, before a starting node opens its replicas, that the cluster's metadata descends from the
+/// metadata under which they were written (ADR 0045).
 ///
-/// Metadata that was rolled back assigns leader epochs again that the logs already contain, so
-/// replicas with different records could appear to match. After a quorum recovery, they also
-/// compare checksums. Partitions of topics that the metadata lacks are no obstacle, because they
-/// become orphans.
+/// Metadata that was restored from an older copy reuses leader epochs that the logs already
+/// contain, so replicas with different records could appear to match. Two cases are still safe.
+/// After `weir recover-quorum`, replicas compare checksums as well as epochs. And partitions of
+/// topics that the metadata lacks are only kept on disk, not served.
 ///
 /// @param origins the origins of the node's data directories at its start
 public record DirectoryOriginCheck(List<DirectoryOrigin> origins) {

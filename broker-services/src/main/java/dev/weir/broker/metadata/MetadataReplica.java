@@ -17,8 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/// A node's copy of the cluster metadata: a voter's Raft log or an observer's feed. It backs the
-/// node's [MetadataSource], whose methods of the same names are specified there.
+/// A node's copy of the cluster metadata. A voter keeps it in its Raft log, and an observer
+/// receives it from a voter. The node reads it through a [MetadataSource], which documents the
+/// methods that both interfaces have.
 ///
 /// Thread-safe; no method blocks.
 public interface MetadataReplica {

@@ -12,7 +12,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Reports this node's limit on replicas when an upgrade is finalized (ADR 0049).
+/// Reports to the controller how many replicas this node can host, once an upgrade is finalized
+/// (ADR 0049).
 ///
 /// A node that started below [FeatureLevelSet#GROWTH_LEVEL] has registered without its limit, so
 /// the other nodes do not know its heap. The report is repeated until the metadata contains the

@@ -27,8 +27,8 @@ import java.util.function.IntFunction;
 /// another node.
 ///
 /// The interceptor checks the [ContextHeader], and handlers check the ids in their messages with
-/// [#check]. A plaintext call, which only an open listener accepts, may claim any node.
-/// Thread-safe.
+/// [#check]. A plaintext call, which only a listener in `insecure.listeners` accepts, may claim any
+/// node. Thread-safe.
 public final class SenderVerifier implements ServerInterceptor {
     private static final Context.Key<IntFunction<Optional<Status>>> CHECK =
             Context.key("weir-sender-check");

@@ -15,7 +15,7 @@ import dev.weir.metadata.quorum.peer.VoterConnections;
 
 import org.jspecify.annotations.Nullable;
 
-/// The parts that secure a node's communication with other nodes. Thread-safe.
+/// Groups the components that secure a node's connections to other nodes with TLS. Thread-safe.
 ///
 /// @param encryption for connections to internal listeners; null if they use plaintext
 /// @param voters for connections to and from quorum ports

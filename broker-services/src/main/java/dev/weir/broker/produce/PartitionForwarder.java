@@ -14,10 +14,11 @@ import dev.weir.replica.core.ProduceReceipt;
 
 import org.jspecify.annotations.Nullable;
 
-/// Sends one session's forwarded batches for one partition to its leader. A [Route] finds the
-/// leader, and a [ForwardQueue] decides which batch may be sent to it.
+/// Forwards the batches that one client produces to one partition, when the leader is on another
+/// node. A [Route] finds the leader, and a [ForwardQueue] decides which batch may be sent next.
 ///
-/// One attempt of the route carries any number of batches. It ends when a batch must be retried.
+/// Once a leader is found, any number of batches are sent to it. The route looks for the leader
+/// again when a batch must be retried.
 ///
 /// Not thread-safe: confined to the executor of its [ProduceForwarder].
 final class PartitionForwarder implements Route.Listener {

@@ -18,8 +18,9 @@ import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// One batch of a [ProduceSession], from its submission to its outcome. If the local replica turns
-/// out not to be the leader, the batch is forwarded.
+/// Tracks one produced batch from its submission to a [ProduceSession] until it is acknowledged or
+/// fails. If the local replica turns out not to be the leader, the batch is forwarded to the
+/// leader.
 ///
 /// On every path, the listener is told once that the bytes are released, and then at most once of
 /// the outcome. Thread-safe.

@@ -30,8 +30,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/// One call of [DecommissionService#advance]: takes the steps that the current metadata allows.
-/// Never blocks.
+/// Takes the next steps in removing a node from the cluster, as far as the current metadata allows.
+/// An instance serves one call of [DecommissionService#advance]. Never blocks.
 final class DecommissionOperation {
     /// The rejections of a plan that a concurrent change has made obsolete.
     private static final Set<ErrorReason> OBSOLETE_PLAN =

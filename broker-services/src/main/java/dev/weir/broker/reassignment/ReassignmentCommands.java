@@ -32,8 +32,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.stream.Gatherers;
 
-/// Sends the controller commands of one request. Stages complete on `executor`, with the metadata
-/// offset that this node has then applied, or fail with an [ApiException].
+/// Sends the commands of one reassignment request to the controller. The returned futures complete
+/// on `executor`, with the metadata offset that this node has then applied, or fail with an
+/// [ApiException].
 ///
 /// @param caller the author of the changes; empty if the cluster makes them by itself
 /// @param visibility the topics that the request's response may name

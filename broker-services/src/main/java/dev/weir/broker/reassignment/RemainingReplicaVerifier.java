@@ -33,8 +33,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
-/// Verifies this node's replicas that a reassignment is about to make the only ones of their
-/// partitions, and reports the intact ones to the controller.
+/// Checks a local replica for corruption before a reassignment makes it the only replica of its
+/// partition, and reports to the controller if it is intact.
 ///
 /// Lowering the replication factor copies nothing, so nothing else would find corruption before the
 /// replicas that can repair it are deleted. The replicas are scanned one at a time. Progress is not

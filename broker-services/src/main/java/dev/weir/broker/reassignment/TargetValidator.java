@@ -18,7 +18,7 @@ import dev.weir.metadata.image.ClusterImage;
 
 import java.util.List;
 
-/// Checks the targets of a request against one metadata image. Stateless.
+/// Validates the target replicas of a reassignment request against one metadata image. Stateless.
 record TargetValidator(ClusterImage image, AccessControl access, RequestContext caller) {
     /// Returns the id of a partition that may be reassigned to `target`.
     ///

@@ -4,11 +4,11 @@ package dev.weir.broker.replication;
 /// Decides how often one end of a replication stream sends keepalives, and how often it expects
 /// them.
 ///
-/// A stream in use sends one in every tick without a message. That would be the largest cost of an
-/// idle cluster, so a stream becomes *quiet* after [#QUIET_TICKS] without a message in either
-/// direction. The leader of a quiet stream still sends often enough for the follower to notice
-/// silence after [ReplicationStream#SILENT_TICKS]. The follower sends less often, because the
-/// leader waits for nothing.
+/// A stream in use sends a keepalive on every timer tick in which it has sent no other message. On
+/// an idle cluster, that would be the largest cost, so a stream becomes *quiet* after
+/// [#QUIET_TICKS] without a message in either direction. On a quiet stream, the leader still sends
+/// often enough for the follower to detect a failure after [ReplicationStream#SILENT_TICKS]. The
+/// follower sends less often, because the leader is not waiting for any response.
 ///
 /// [#onMessage] is thread-safe. Only the stream's timer calls the other methods.
 final class KeepalivePolicy {

@@ -8,8 +8,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Limits how often the followers on one replication stream repeat their requests to open a
-/// session.
+/// Limits how often followers retry the request that opens a replication session, with which a
+/// follower asks its leader to start replicating one partition. An instance covers all partitions
+/// on one stream between two nodes.
 ///
 /// A follower repeats its request every two seconds or less, in case the leader has dropped it.
 /// After a failover or a restart, thousands of requests are waiting, and a busy leader needs longer

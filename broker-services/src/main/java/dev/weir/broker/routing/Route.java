@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.concurrent.Executor;
 
-/// The search of one request or stream for its partition's leader, across any number of leader
+/// Finds the partition leader for one request or stream, and follows it across any number of leader
 /// changes. It makes one [Attempt] at a time, until it is closed or fails.
 ///
 /// Not thread-safe: confined to the executor that was passed to [LeaderRouter#route].

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// Executes one [LeaderRequest] on a [Route].
+/// Sends one [LeaderRequest] to its partition's leader, using a [Route] to find that leader and to
+/// retry.
 ///
 /// Thread-safe. Events are processed serially, on the threads that report them.
 final class RoutedCall<A> implements Route.Listener {

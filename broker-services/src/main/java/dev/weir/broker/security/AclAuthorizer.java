@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 /// is denied, so a node that has no metadata yet allows nothing. No ACL allows anything to
 /// [Principal#ANONYMOUS].
 ///
-/// The exception are the callers of an open listener, which may do everything that no ACL denies,
-/// as with Kafka's `allow.everyone.if.no.acl.found`. Their operations on the cluster cannot be
-/// denied, because there may be no super user to remove such an ACL.
+/// The exception is a listener that requires no credentials. Its callers may do everything that no
+/// ACL denies, as with Kafka's `allow.everyone.if.no.acl.found`. Their operations on the cluster
+/// cannot be denied, because there may be no super user to remove such an ACL.
 ///
 /// It must be subscribed to the metadata for its listeners to run. Thread-safe; never blocks.
 public final class AclAuthorizer implements Authorizer, ImageListener {

@@ -5,8 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 import java.net.SocketAddress;
 
-/// Names a client that presents no credentials to an open listener. It checks no credentials: that
-/// is the task of [dev.weir.broker.security.authn.AuthenticationService].
+/// Chooses the principal of a client that connects without credentials to a listener that allows
+/// this. It checks no credentials: that is the task of
+/// [dev.weir.broker.security.authn.AuthenticationService].
 ///
 /// A real node always uses [#NONE]. Tests substitute another one to act as several users without
 /// TLS.

@@ -10,7 +10,8 @@ import dev.weir.metadata.image.TopicImage;
 
 import java.util.UUID;
 
-/// An existing topic on which the caller of a request is authorized to perform its operation.
+/// An existing topic on which the caller of a request is authorized to perform the requested
+/// operation.
 ///
 /// @param partitionCount the number of partitions when the topic was resolved; it never decreases
 public record ResolvedTopic(UUID topicId, String name, int partitionCount) {

@@ -19,10 +19,12 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Applies the [DiskSharePolicy] to each append in one data directory.
+/// Rejects appends to a nearly full data directory if their topic's owner already uses too much of
+/// the disk, as [DiskSharePolicy] defines.
 ///
 /// The free space is measured only now and then. Until the next measurement, all growth of the
-/// directory's files is subtracted from it, so that no write rate can overrun the reserve.
+/// directory's files is subtracted from it, so that no write rate can fill the disk between two
+/// measurements.
 ///
 /// Thread-safe. It takes a lock only while the disk is nearly full.
 final class DiskShareAdmission implements DiskAdmission {

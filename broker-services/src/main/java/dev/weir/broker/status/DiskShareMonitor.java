@@ -25,12 +25,13 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Gives each data directory a [DiskShareAdmission], measures the free space for it, and reports
-/// the owners that it rejects.
+/// Keeps one user's topics from filling a disk for everybody. It gives each data directory a
+/// [DiskShareAdmission], supplies it with measurements of the free space, and reports whose writes
+/// are being rejected.
 ///
-/// A topic counts for the user that owns it. A topic that no user owns counts by itself, and an
-/// internal topic is never rejected. Followers are limited like leaders, because an owner can place
-/// its followers on other nodes than its leaders.
+/// Disk usage is added up for the user that owns each topic. A topic without an owner is treated as
+/// a user of its own, and internal topics are never rejected. Followers are limited like leaders,
+/// because a user can place followers on nodes that have none of its leaders.
 ///
 /// Thread-safe; never blocks.
 public final class DiskShareMonitor {

@@ -27,13 +27,14 @@ import java.util.StringJoiner;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// Reports the users and clients that are at their share of one of this node's memory limits, so
-/// that the cluster's health names them.
+/// Adds a problem to the cluster's health when an owner (a user or client) has used up its share of
+/// one of this node's memory limits.
 ///
-/// An owner at its share of durable state is reported at once. A full budget for requests, however,
-/// is ordinary backpressure. It counts only while its largest owner is refused, makes no progress,
-/// or holds its share while another owner waits. That owner gains a point for each such sample, and
-/// loses two for every other. It is reported from [#REPORTED_POINTS] until it has none left.
+/// For stored state, such as consumer groups, the owner is reported at once. A full budget for
+/// requests, however, is ordinary backpressure, and is reported only if it persists. The monitor
+/// samples each budget periodically. The largest owner gains a point if it is being refused, makes
+/// no progress, or holds its full share while another owner waits. Otherwise it loses two points.
+/// It is reported when it reaches [#REPORTED_POINTS], and until it has none left.
 ///
 /// Thread-safe; never blocks.
 public final class ResourceOwnerMonitor {

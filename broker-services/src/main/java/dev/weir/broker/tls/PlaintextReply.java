@@ -6,8 +6,8 @@ import io.netty.buffer.Unpooled;
 
 import java.nio.charset.StandardCharsets;
 
-/// The reply to a plaintext client at a TLS port, in the form from which its protocol's clients
-/// best report the cause.
+/// Builds the error reply for a client that connects to a TLS port without TLS. The reply depends
+/// on the client's protocol, so that the client can show the cause to its user.
 final class PlaintextReply {
     /// The record type of a TLS handshake, and so the first byte of every TLS connection.
     private static final byte HANDSHAKE_RECORD = 0x16;

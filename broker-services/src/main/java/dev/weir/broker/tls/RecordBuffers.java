@@ -3,7 +3,8 @@ package dev.weir.broker.tls;
 
 import io.netty.handler.ssl.SslHandler;
 
-/// Configures an `SslHandler` so that the JDK's engine copies each byte as rarely as possible.
+/// Configures the buffers of Netty's `SslHandler` so that the JDK's TLS engine copies each byte as
+/// few times as possible.
 final class RecordBuffers {
     /// The plaintext in one record. Netty's default is TLS's limit of 16 KiB, but the JDK takes up
     /// to 17 bytes less with TLS 1.3. Netty would then copy every record once more, to join it with

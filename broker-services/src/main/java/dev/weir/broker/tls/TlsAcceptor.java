@@ -28,10 +28,10 @@ import javax.net.ssl.SSLSession;
 /// socket ⇄ HandshakeGate ⇄ SslHandler ⇄ PacedWriter ⇄ gRPC, Kafka or the console
 /// ```
 ///
-/// No byte reaches the protocols before the handshake is complete. If the listener is open, a
-/// connection that does not start with a handshake passes as plaintext, without any of these
-/// handlers. The cryptography of handshakes runs on the acceptor's own threads, so that it does not
-/// delay the event loops.
+/// No byte reaches the protocols before the handshake is complete. If the listener also allows
+/// plaintext, a connection that does not start with a handshake passes as plaintext, without any of
+/// these handlers. The cryptography of handshakes runs on the acceptor's own threads, so that it
+/// does not delay the event loops.
 ///
 /// Thread-safe.
 public final class TlsAcceptor implements AutoCloseable {

@@ -24,7 +24,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/// Calls the node's services on behalf of one session's client. Thread-safe.
+/// The production [TransactionBackend]. It performs the steps of a [TransactionSession] by calling
+/// this node's services with the identity of the session's client. Thread-safe.
 final class CallerBackend implements TransactionBackend {
 
     /// Kafka's default for `transaction.timeout.ms`.

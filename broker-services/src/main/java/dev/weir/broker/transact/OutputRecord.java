@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// A record that the node encodes and writes in a transaction.
+/// A record that a gRPC client has asked the node to write in a transaction. The node encodes it
+/// into a batch on the client's behalf.
 ///
 /// @param timestampMs milliseconds since the Unix epoch; 0 or more
 public record OutputRecord(

@@ -18,8 +18,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/// Writes the results of a `Consume` stream exactly once, each in one transaction with the offsets
-/// of its deliveries. Results that arrive during a transaction join the next one.
+/// Provides exactly-once processing on a gRPC `Consume` stream. The client sends back *results*,
+/// the output records for the input that it has processed. This class writes each result and
+/// commits the offsets of its input in one transaction. Results that arrive during a transaction
+/// join the next one.
 ///
 /// The first failure is final, because a later transaction would commit offsets beyond the records
 /// whose results were aborted. The stream must end, and the next one resumes at the committed

@@ -14,9 +14,10 @@ import org.jspecify.annotations.Nullable;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Limits the requests that one stream has in memory, by the node's produce budget, a limit for the
-/// stream, and the client's produce quota. The stream reads one request, calls [#admit], and reads
-/// the next when [#whenReady] says so.
+/// Applies backpressure to a gRPC stream that writes in transactions. Its requests must fit the
+/// node's memory budget for produce requests, a limit for the stream, and the client's produce
+/// quota. The stream reads one request, calls [#admit], and waits for [#whenReady] before it reads
+/// the next.
 ///
 /// Thread-safe. No callback runs while the lock is held.
 final class SessionLimiter implements AutoCloseable {

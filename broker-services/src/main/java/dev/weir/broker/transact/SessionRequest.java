@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/// A request to a [TransactionSession].
+/// A request that a client sends to its [TransactionSession], for example to write records or to
+/// commit.
 public sealed interface SessionRequest {
 
     /// Returns the bytes that count towards the client's produce quota.

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 
-/// The writes and offsets of a session's current transaction. Offsets are stored in order, and in
-/// parallel with the writes.
+/// Tracks the record writes and consumer offsets of the transaction that a [TransactionSession]
+/// currently has open. Offsets are stored in order, and in parallel with the writes.
 ///
 /// Not thread-safe: confined to the executor of its [TransactionSession].
 final class SessionTransaction {

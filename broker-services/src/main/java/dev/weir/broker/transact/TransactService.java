@@ -18,7 +18,9 @@ import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.ToIntFunction;
 
-/// Opens the sessions in which the node runs transactions for a client. Thread-safe.
+/// Lets gRPC clients use transactions without managing producer ids, epochs or sequence numbers. It
+/// opens a [TransactionSession] for each stream, in which the node acts as the transactional
+/// producer. Thread-safe.
 ///
 /// @param maxBatchBytes returns a topic's `max.message.bytes`
 /// @param maxTimeoutMs the value of `transaction.max.timeout.ms`

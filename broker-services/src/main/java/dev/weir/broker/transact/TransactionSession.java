@@ -19,7 +19,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/// Runs the transactions of one stream, one after the other.
+/// Acts as a transactional producer on behalf of one gRPC client stream, and runs its transactions
+/// one after the other. Each transaction has its own *identity*, a producer id and epoch.
 ///
 /// - Requests take effect in the order of their arrival. Those behind a start, commit or abort wait
 ///   for its response, because they need the identity that it returns.

@@ -7,8 +7,8 @@ import dev.weir.broker.transaction.core.TransactionResult;
 import java.util.List;
 import java.util.function.LongPredicate;
 
-/// Charges the parts of a list of transactional ids to its response as they arrive, so that
-/// concurrent lists cannot exhaust the heap.
+/// Reserves memory for a response that lists transactional ids, as each partial list arrives.
+/// Concurrent list requests therefore cannot exhaust the heap.
 ///
 /// @param tryReserve takes a serialized size in bytes and returns whether it fits; must be
 ///   thread-safe and must not block

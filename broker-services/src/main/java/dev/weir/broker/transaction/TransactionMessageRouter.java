@@ -21,9 +21,12 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Takes [TransactionMessage]s to the leader of their recipient's partition. A message for this
-/// node is delivered on the calling thread, without being encoded. A message is dropped if its
-/// recipient has no leader, and one from another node is never sent on.
+/// Delivers the [TransactionMessage]s between transaction coordinators and the partitions in their
+/// transactions. Each goes to the leader of the recipient's partition.
+///
+/// A message for this node is delivered on the calling thread, without being encoded. A message is
+/// dropped if the partition has no leader, and one that came from another node is never forwarded
+/// again.
 ///
 /// Thread-safe; never blocks.
 public final class TransactionMessageRouter implements TransactionChannel {

@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/// Tests the limit on the ACLs of delegated administrators.
+/// Tests the limit on ACLs that applies to users who manage them through the `GRANT` permission.
 class AclAuthorityTest {
 
     private final NavigableSet<Acl> acls = new TreeSet<>();

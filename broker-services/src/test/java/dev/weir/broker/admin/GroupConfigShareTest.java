@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 
-/// Tests that the limit on configured groups is divided among users.
+/// Tests that the limit on consumer groups with their own configuration is divided among users.
 class GroupConfigShareTest {
 
     private static final Principal HEAVY = new Principal.User("heavy");

@@ -47,7 +47,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 
-/// Tests the order of a salvage's steps on node 1, and a leader that precedes its own election.
+/// Tests the order of the steps that rebuild a partition from damaged replicas (a salvage) on node
+/// 1, including the case that the partition gets a leader before the salvage has elected one.
 class SalvageServiceTest {
 
     private static final UUID TOPIC = new UUID(1, 1);

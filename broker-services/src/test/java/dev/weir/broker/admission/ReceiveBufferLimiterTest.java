@@ -29,7 +29,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// Tests that the connections of an owner whose share is filling leave their bytes in the kernel.
+/// Tests that a node reads less from a client's sockets as the client's memory budget fills, so
+/// that the bytes stay in the kernel.
 @Timeout(60)
 class ReceiveBufferLimiterTest {
 

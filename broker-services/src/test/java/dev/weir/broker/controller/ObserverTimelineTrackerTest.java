@@ -22,7 +22,8 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/// Tests which calls of observers a voter reports.
+/// Tests when a voter reports that an observer has applied metadata which the voter's own history
+/// lacks.
 class ObserverTimelineTrackerTest {
 
     private static final long LATER_NS = ObserverTimelineTracker.MAX_LAG_NS;

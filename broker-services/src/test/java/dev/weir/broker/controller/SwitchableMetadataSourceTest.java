@@ -22,7 +22,8 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletionStage;
 
-/// Tests what subscribers see when a node exchanges the replica that it reads from.
+/// Tests what the subscribers to a node's metadata see when the node switches to another copy of
+/// it, as it does when it becomes a voter or an observer.
 class SwitchableMetadataSourceTest {
     private final SwitchableMetadataSource source =
             new SwitchableMetadataSource(

@@ -25,7 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// Tests how the shards of a node in a cluster of three are spread over threads.
+/// Tests how the coordinator partitions that one of three nodes leads are spread over its threads.
 @Timeout(60)
 class CoordinatorPoolTest {
     private static final CoordinatorTopic TOPIC = new CoordinatorTopic("__counters", 24, Map.of());

@@ -25,7 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Tests the search for coordinators before their topic exists.
+/// Tests the lookup of a coordinator before its internal topic has been created.
 class CoordinatorRouterTest {
 
     private final List<Object> commands = new ArrayList<>();

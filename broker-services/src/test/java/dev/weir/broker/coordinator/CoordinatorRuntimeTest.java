@@ -31,7 +31,8 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/// Tests [CoordinatorRuntime] with [CounterShard], a coordinator that is not about groups.
+/// Tests [CoordinatorRuntime] with [CounterShard], a minimal state machine that only keeps a
+/// counter.
 class CoordinatorRuntimeTest {
 
     private static final int NODE = 1;

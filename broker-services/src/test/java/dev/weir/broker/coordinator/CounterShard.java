@@ -12,7 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/// A coordinator that has nothing to do with groups: one counter for each partition.
+/// A minimal coordinator state machine for testing the coordinator runtime. It keeps one counter
+/// for each partition.
 final class CounterShard implements CoordinatorShard<CounterShard.Add, CounterShard.Total, Long> {
 
     static final CoordinatorRecordCodec<Long> CODEC =

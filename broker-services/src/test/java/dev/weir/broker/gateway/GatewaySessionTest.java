@@ -30,7 +30,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Tests a gateway's connection to another node, which the test plays on a plain socket.
+/// Tests the connection on which a node relays a client's requests to another node. A plain socket
+/// stands in for the other node.
 class GatewaySessionTest {
 
     private final EventLoopGroup loops =

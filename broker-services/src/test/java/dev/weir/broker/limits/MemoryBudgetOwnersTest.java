@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/// Tests how a [MemoryBudget] and its parent divide memory among owners.
+/// Tests how a [MemoryBudget] and its parent divide memory among users and clients.
 class MemoryBudgetOwnersTest {
 
     private static final ResourceOwner LARGE = ResourceOwner.user("large");

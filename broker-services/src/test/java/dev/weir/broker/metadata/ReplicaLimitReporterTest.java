@@ -25,7 +25,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/// Tests when a running node reports its limit on replicas.
+/// Tests when a running node reports to the controller how many replicas it can host.
 class ReplicaLimitReporterTest {
     private static final UUID PROCESS = new UUID(1, 1);
 

@@ -29,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
-/// Tests how a plan that exceeds one controller command is stored.
+/// Tests how a reassignment plan is stored if it is too large for one controller command.
 class ReassignmentCommandsBatchTest {
     private static final int PARTITIONS = 2_500;
 

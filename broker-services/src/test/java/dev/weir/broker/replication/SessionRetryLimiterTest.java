@@ -15,7 +15,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Tests which requests [SessionRetryLimiter] admits while a thousand have no response.
+/// Tests which retries [SessionRetryLimiter] lets followers send while a thousand requests to start
+/// replication are unanswered.
 class SessionRetryLimiterTest {
 
     private static final List<TopicIdPartition> PARTITIONS =

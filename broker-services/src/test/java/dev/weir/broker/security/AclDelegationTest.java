@@ -18,7 +18,8 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Tests that the holder of `GRANT` can pass on only what it has.
+/// Tests that a user who manages ACLs through the `GRANT` permission can give others only the
+/// permissions that it has itself.
 class AclDelegationTest {
     private static final String HOST = "10.0.0.1";
     private static final List<AclOperation> OPERATIONS =

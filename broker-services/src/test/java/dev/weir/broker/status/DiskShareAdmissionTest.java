@@ -13,7 +13,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Tests that [DiskShareAdmission] keeps the reserve between two measurements of the free space.
+/// Tests that [DiskShareAdmission] keeps appends from using up a disk's reserved space between two
+/// measurements of the free space.
 class DiskShareAdmissionTest {
 
     private static final long MIB = 1 << 20;

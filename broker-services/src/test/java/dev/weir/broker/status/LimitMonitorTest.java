@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Tests when the health warns about a limit.
+/// Tests when the health report warns that a node is close to one of its limits.
 class LimitMonitorTest {
 
     private final ResourceUsageRegistry resources = new ResourceUsageRegistry();

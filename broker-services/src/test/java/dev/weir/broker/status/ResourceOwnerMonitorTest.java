@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.Optional;
 
-/// Tests when the health names the owner of a limited resource.
+/// Tests when the health report names a user or client that has used up its share of a memory
+/// limit.
 class ResourceOwnerMonitorTest {
 
     private static final ResourceOwner ALICE = ResourceOwner.user("alice");

@@ -34,8 +34,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/// Records the calls of a session as text, and completes them when the test says so. Everything
-/// runs on the test's thread.
+/// A fake `TransactionBackend` that records the calls of a transaction session as text, and
+/// completes them when the test says so. Everything runs on the test's thread.
 final class ScriptedBackend implements TransactionBackend, Scheduler {
 
     static final long PRODUCER_ID = TransactionalProducerIds.of(0, 1);

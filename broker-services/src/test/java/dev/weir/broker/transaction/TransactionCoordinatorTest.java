@@ -36,7 +36,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
 
-/// Tests when the coordinator starts, its limit on calls, and the health findings.
+/// Tests when the transaction coordinator starts, its limit on calls, and the health problems that
+/// it reports.
 class TransactionCoordinatorTest {
 
     private final NodeProblemRegistry problems = new NodeProblemRegistry();

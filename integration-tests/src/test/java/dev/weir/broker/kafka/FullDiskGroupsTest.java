@@ -45,7 +45,8 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Tests that groups share the reserve of a full disk. Each loopback address is one owner.
+/// Tests that the space that a full disk has reserved for consumer groups is divided among clients.
+/// Each loopback address counts as a separate client.
 @Timeout(120)
 class FullDiskGroupsTest {
 

@@ -29,7 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Tests a Kafka gateway while the leader of a partition stops.
+/// Tests a node that relays the requests of Kafka clients (gateway mode) while the leader of a
+/// partition stops.
 @Tag("long")
 class KafkaGatewayFailoverTest {
 

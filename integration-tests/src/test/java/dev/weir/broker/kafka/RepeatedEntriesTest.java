@@ -32,7 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Tests that a request reads stored state once, however often it names it.
+/// Tests that a Kafka request that lists the same entry many times makes the node read the stored
+/// state for it only once.
 @Timeout(60)
 class RepeatedEntriesTest {
 

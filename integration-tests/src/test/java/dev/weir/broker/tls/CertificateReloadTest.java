@@ -28,7 +28,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/// Replaces the files of a running node. Its `tls.dir` has the layout of a Kubernetes secret.
+/// Tests that a running node reloads its certificates when their files are replaced. Its `tls.dir`
+/// has the layout of a Kubernetes secret.
 @Tag("long")
 class CertificateReloadTest {
     private static final List<String> FILES = List.of("tls.crt", "tls.key", "ca.crt");

@@ -56,7 +56,8 @@ import java.util.stream.IntStream;
 
 import javax.net.ssl.SSLSocket;
 
-/// Tests what a peer can hold before its login, and who gets a connection at the limit.
+/// Tests which resources a client can hold before it logs in, and which clients can still connect
+/// when a listener is at its connection limit.
 @Tag("long")
 class ConnectionAdmissionTest {
     private static final int MAX_CONNECTIONS = 40;

@@ -21,7 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
-/// Uses the console through the client listener.
+/// Tests the web console on the port that also serves Kafka and gRPC clients.
 @Tag("long")
 class ConsoleOnClientPortTest {
     @TempDir static Path directory;

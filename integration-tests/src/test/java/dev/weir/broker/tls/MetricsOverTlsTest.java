@@ -33,7 +33,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Checks the metrics listener of a node whose client listener is open.
+/// Tests the metrics listener of a node that has TLS, but whose client listener also accepts
+/// clients without credentials.
 @Tag("long")
 class MetricsOverTlsTest {
     private static final String PASSWORD = "scraper's password";

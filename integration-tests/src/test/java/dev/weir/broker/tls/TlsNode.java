@@ -19,8 +19,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 
-/// Checks the refused connections and the metrics of a single node with TLS, and holds its
-/// certificate authority and a super user.
+/// A test fixture for a single node with TLS. It holds the node's certificate authority and a super
+/// user's credentials, and has assertions for refused connections and metrics.
 final class TlsNode implements AutoCloseable {
     final TestCertificates authority = new TestCertificates();
     final Path tlsDir;

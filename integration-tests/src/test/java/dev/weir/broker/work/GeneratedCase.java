@@ -4,7 +4,8 @@ package dev.weir.broker.work;
 import java.util.List;
 import java.util.function.IntFunction;
 
-/// Creates the requests of one API that differ only in their size.
+/// One case of [RequestWorkTest]. It generates the same request in different sizes, so that the
+/// test can compare their cost.
 ///
 /// @param api the Kafka API and version, or the full name of the gRPC method
 /// @param path the names of the fields that lead to the list that grows; empty if no list does

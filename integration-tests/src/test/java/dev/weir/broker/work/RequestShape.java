@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.work;
 
-/// A way in which a generated request grows. The first three choose the keys of one list.
+/// The ways in which [RequestWorkTest] makes a generated request large. The first three fill one
+/// list, and differ in how they choose the keys of its entries.
 enum RequestShape {
     /// Sequential names and numbers, as in an ordinary large request.
     DISTINCT,

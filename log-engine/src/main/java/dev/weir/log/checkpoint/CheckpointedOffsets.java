@@ -13,8 +13,9 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/// The content of an [OffsetCheckpoint], kept in its encoded form. The file lists every partition,
-/// but usually only a few have changed, so an update neither sorts nor encodes the others.
+/// The content of a checkpoint file with one offset for each partition ([OffsetCheckpoint]), kept
+/// in its encoded form. The file lists every partition, but usually only a few have changed, so an
+/// update neither sorts nor encodes the others.
 ///
 /// If a write throws, the offsets are unchanged. Not thread-safe.
 public final class CheckpointedOffsets {

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.compaction;
 
-/// The state of a follower when it last copied a gap that compaction had left in the offsets.
+/// Records the leader's high watermark at the time when a follower last replicated a range from
+/// which compaction had removed records.
+///
+/// The records that superseded the removed ones are below that high watermark. After an unclean
+/// election, the value therefore shows whether a log may have neither the old nor the new record of
+/// a key.
 ///
 /// @param highWatermark see [dev.weir.log.PartitionLog#copiedHighWatermark]
 /// @param reconciledEpoch see [dev.weir.log.PartitionLog#reconciledEpoch]. It is stored with the

@@ -8,8 +8,11 @@ import dev.weir.record.RecordBatch;
 
 import java.util.List;
 
-/// Finds the offsets at which a log has no record. A removed tombstone leaves such a gap, so the
-/// end of the last one is an upper bound for a purge offset that is not known.
+/// Finds the offsets at which a compacted log has no record.
+///
+/// Replication needs a log's *purge offset*, below which compaction may have removed tombstones. If
+/// that offset is not known, the end of the last gap is an upper bound for it, because every
+/// removed tombstone leaves a gap.
 ///
 /// Stateless.
 public final class OffsetGaps {

@@ -10,12 +10,14 @@ import dev.weir.record.RecordBatch;
 
 import java.util.function.Consumer;
 
-/// Identifies the aborted records that may have been committed, and quarantines them before
-/// compaction removes them.
+/// Keeps compaction from destroying records that are marked as aborted although their transaction
+/// may have committed. They are first copied to the quarantine, from which an operator can restore
+/// them.
 ///
-/// A leader that has lost a commit marker aborts the transaction if the coordinator no longer knows
-/// the outcome. The log does not record that cause, so every abort counts that a later leader wrote
-/// for records from before a possible loss.
+/// A leader can lose a commit marker, for example in an unclean election. If the coordinator no
+/// longer knows the outcome, the leader then aborts the transaction. The log does not record why a
+/// transaction was aborted. An abort therefore counts as uncertain whenever its records precede a
+/// possible loss and a later leader wrote its marker.
 ///
 /// Thread-safe. The methods may block on disk I/O.
 ///

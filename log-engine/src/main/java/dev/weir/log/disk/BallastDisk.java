@@ -16,8 +16,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /// A [Disk] decorator for one data directory on a real file system. It lets the directory write its
-/// state files after another program has filled the disk, by releasing a [Ballast]. Without those
-/// files, the node could neither start nor delete records (ADR 0047).
+/// state files after another program has filled the disk, by freeing the space of placeholder files
+/// (the [Ballast]). Without its state files, the node could neither start nor delete records (ADR
+/// 0047).
 ///
 /// Records never use the ballast. While the disk is short of bytes or inodes, no directory or
 /// segment is created either, because it would take what was released for other files.

@@ -15,7 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Runs tasks that write and flush files, and serves their flushes together.
+/// Runs several tasks that write and flush files, and replaces their individual flushes with shared
+/// flushes of the whole file system.
 ///
 /// Each task runs on a virtual thread until it needs a flush. When all tasks are waiting or have
 /// ended, one flush of the file system lets them continue. The group therefore takes as many

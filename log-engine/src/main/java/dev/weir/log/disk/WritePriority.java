@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.disk;
 
-/// Determines how much of the reserve of a [ReservedSpaceDisk] a write may use (ADR 0047).
+/// The priority of a write on a nearly full disk. A [ReservedSpaceDisk] keeps some space in
+/// reserve, and the priority determines how much of it the write may use (ADR 0047).
 ///
 /// Each priority has a part that the lower ones cannot use up. The last quarter of the reserve
 /// stays free for the metadata.

@@ -5,8 +5,10 @@ import dev.weir.log.segment.LogSegment;
 
 import org.jspecify.annotations.Nullable;
 
-/// Lets a segment flush its own file while no other segment uses the journal. The journal then
-/// saves no flush, and its copy and checkpoints only add latency.
+/// Decides when a segment skips the write-ahead [Journal] and flushes its own file.
+///
+/// The journal makes appends to many segments durable with one flush. While only one segment uses
+/// it, it saves no flush and only adds latency, so that segment bypasses it.
 ///
 /// Not thread-safe.
 final class JournalBypass {

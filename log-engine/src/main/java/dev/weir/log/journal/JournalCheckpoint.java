@@ -9,9 +9,11 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// The range of frames that a journal is known to hold, as stored in its checkpoint file.
+/// The content of the write-ahead journal's checkpoint file: the range of writes ([JournalFrame]s)
+/// that recovery must find in the journal.
 ///
-/// The payload of kind `JRNL` is big-endian: the journal ID and these two numbers, each an int64.
+/// The payload of kind `JRNL` is big-endian: the journal ID and the two sequence numbers, each an
+/// int64.
 ///
 /// @param startSequence the first frame that may be needed; earlier ones may be overwritten
 /// @param endSequence all frames before it were flushed, so none of them can be a torn tail

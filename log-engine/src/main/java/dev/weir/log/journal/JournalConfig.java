@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.journal;
 
-/// The sizes of a journal. They may change between runs.
+/// The size settings of a data directory's write-ahead [Journal]. They may change across restarts.
 ///
 /// @param blockBytes the alignment of frames: a power of two from 512. A write never touches a
 ///   block that holds an earlier frame.

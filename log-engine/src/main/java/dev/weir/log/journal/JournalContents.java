@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SequencedMap;
 
-/// Tracks the segments whose batches are durable only in the journal, and so which of its frames
-/// are still needed.
+/// Tracks the segments that have batches in the write-ahead [Journal] and have not been flushed
+/// since. This determines which parts of the journal are still needed, and which may be
+/// overwritten.
 ///
 /// Thread-safe.
 final class JournalContents {

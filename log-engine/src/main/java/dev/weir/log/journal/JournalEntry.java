@@ -4,7 +4,8 @@ package dev.weir.log.journal;
 import dev.weir.log.segment.LogSegment;
 import dev.weir.log.segment.SegmentFlush;
 
-/// The new batches of one log, which the [Journal] keeps until the log's own files have them.
+/// The newly appended batches of one log, which the write-ahead [Journal] keeps until the log's own
+/// segment has been flushed.
 ///
 /// @param storeEpochs writes the log's leader epoch history if its file lacks an epoch of the
 ///   batches. Thread-safe, and durable on return.

@@ -11,10 +11,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/// The file of a journal: an array of chunks, each filled with frames from its start. A chunk is
-/// reused once none of its frames is needed, and the file grows only if no chunk is free.
+/// Manages the file of the write-ahead [Journal]. The file is divided into chunks, and each write
+/// adds one [JournalFrame] to a chunk. A chunk is reused once none of its frames is needed, and the
+/// file grows only if no chunk is free.
 ///
-/// A journal exists from the moment at which the directory's identity names it.
+/// A new journal counts as existing only once the data directory's identity file names it.
 ///
 /// Not thread-safe, except for [#id] and [#isAt].
 public final class JournalFile {

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
-/// The bytes of one write to the journal. This class also defines their format.
+/// The bytes of one write to the write-ahead [Journal]. This class also defines their format.
 ///
 /// All fields are big-endian; positions and sizes are in bytes.
 ///

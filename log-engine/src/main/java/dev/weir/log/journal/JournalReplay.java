@@ -16,16 +16,18 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// Applies the journal that a crash has left in a data directory, and removes it. Runs before any
-/// log is opened.
+/// Recovers a data directory after a crash: copies the batches in its write-ahead [Journal] back
+/// into their segments, and removes the journal. Runs before any log is opened.
 ///
-/// A frame is written only after the previous one is durable. Acknowledged records may therefore be
-/// lost if an invalid frame is followed by a valid one, or the checkpoint file covers it. Otherwise
-/// it is a *torn tail*: an interrupted write or a corrupt last frame, which only a comparison with
-/// another replica can tell apart. [TornJournalMarker] records it, and also frames for a last
-/// segment that no longer exists or has no sidecar.
+/// The journal consists of frames, each of which is written only after the previous one is durable.
+/// If an invalid frame is followed by a valid one, or the checkpoint file covers it, it was
+/// therefore once complete, and acknowledged records may be lost. Otherwise it is a *torn tail*:
+/// either an interrupted write or a corrupt last frame, which only a comparison with another
+/// replica can tell apart. A torn tail is recorded in a [TornJournalMarker]. So are frames for a
+/// last segment whose file or sidecar (index file) is missing.
 ///
-/// No position of a segment is ever given other bytes (ADR 0003), so a replay can be repeated.
+/// A replay can safely be repeated, because the bytes at a position of a segment never change (ADR
+/// 0003).
 public final class JournalReplay {
     private static final Logger LOG = LoggerFactory.getLogger(JournalReplay.class);
 

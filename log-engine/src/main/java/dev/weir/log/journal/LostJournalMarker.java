@@ -5,9 +5,9 @@ import dev.weir.log.disk.Disk;
 
 import java.nio.file.Path;
 
-/// The empty file `lost-journal`, which records that frames of the journal were missing at its
-/// replay. Any log of the directory may then lack acknowledged records. The file remains until the
-/// logs have been recovered.
+/// The empty file `lost-journal`, which records that parts of the write-ahead journal were missing
+/// when it was replayed after a crash. Any log of the directory may then lack acknowledged records.
+/// The file remains until the logs have been recovered.
 ///
 /// Not thread-safe: there must be a single writer per directory.
 public final class LostJournalMarker {

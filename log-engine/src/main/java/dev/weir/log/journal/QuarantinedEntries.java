@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.OptionalLong;
 
-/// Collects the journal entries that cannot be written into their segment, and moves them into
-/// quarantine. Each run of adjacent entries becomes a segment file without a sidecar.
+/// Saves the batches that crash recovery finds in the write-ahead journal but cannot write back,
+/// because their segment is lost or corrupt. They go to the quarantine, where an operator can read
+/// them. Each run of adjacent entries becomes a segment file without a sidecar (index file).
 ///
 /// Not thread-safe.
 final class QuarantinedEntries implements AutoCloseable {

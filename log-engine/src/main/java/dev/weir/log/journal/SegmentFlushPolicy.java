@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.journal;
 
-/// Decides how many journaled segments each checkpoint round flushes: a few, unless the journal
-/// would fill up. The flushes are spread evenly, because a burst would use up a volume's IOPS and
-/// delay the journal's own writes.
+/// Decides how many segments each checkpoint of the write-ahead [Journal] flushes.
+///
+/// Space in the journal is freed only by flushing the segments whose batches it holds. A burst of
+/// flushes, however, would use up the volume's IOPS and delay the journal's own writes. Each
+/// checkpoint therefore flushes only a few segments, unless the journal would fill up.
 ///
 /// Not thread-safe.
 final class SegmentFlushPolicy {

@@ -22,15 +22,15 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// Writes the entries of a journal into their segments.
+/// Writes the batches in the write-ahead journal back into their segments during crash recovery.
 ///
-/// An entry is skipped if its segment is no longer active. Truncation, compaction and deletion
-/// remove a segment or replace its identity, and an end is recorded in its sidecar only after its
-/// journaled batches have been flushed.
+/// A journal entry is skipped if its segment is no longer the active one. Such a segment was either
+/// truncated, compacted or deleted, which makes the entry obsolete, or it was sealed, which happens
+/// only after its journaled batches have been flushed.
 ///
-/// Files may also be lost or corrupt. An entry that cannot be written because of that is
-/// quarantined, with all later entries of its segment. A removal first lowers the recovery point or
-/// raises the log start offset, so those two tell a lost file from a removed one.
+/// If a segment's files are lost or corrupt, the entry and all later ones for that segment are set
+/// aside in the quarantine. The recovery point and the log start offset distinguish a lost segment
+/// from a deleted one, because a deliberate deletion first lowers the former or raises the latter.
 ///
 /// Not thread-safe.
 public final class SegmentRestorer implements AutoCloseable {

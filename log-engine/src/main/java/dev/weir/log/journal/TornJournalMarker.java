@@ -5,9 +5,10 @@ import dev.weir.log.disk.Disk;
 
 import java.nio.file.Path;
 
-/// The empty file `torn-journal`, which records that a replayed journal ended in an invalid frame,
-/// or had batches for a last segment that does not exist. The replay removes the journal, so the
-/// file keeps that fact until the controller knows it.
+/// The empty file `torn-journal`, which records that the last writes before a crash may be lost:
+/// the write-ahead journal ended in invalid bytes, or had batches for a last segment that does not
+/// exist. Recovery deletes the journal, so this file preserves the fact until the controller has
+/// been told.
 ///
 /// Not thread-safe: there must be a single writer per directory.
 public final class TornJournalMarker {

@@ -8,9 +8,11 @@ import dev.weir.record.RecordBatch;
 
 import java.util.Optional;
 
-/// The end of the valid batches at the start of a segment file. If the segment has lost its
-/// sidecar, and so its nonce, this decides whether a journal entry belongs to it. If frames are
-/// lost, it shows whether the batches before an entry are missing.
+/// Describes how far a segment file has valid batches, counted from its start.
+///
+/// The replay of the write-ahead journal needs this in two cases. If a segment has lost the sidecar
+/// file that identifies it, a journal entry belongs to it only if it continues these batches. If
+/// parts of the journal are lost, it shows whether batches are missing before an entry.
 ///
 /// @param leaderEpoch that of the last batch, or -1 if there is none
 record ValidPrefix(int endPosition, long endOffset, int leaderEpoch) {

@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 
-/// A full block of an [AbortedIndex]. Its entries stay on the heap until the log has stored them in
-/// a file, and are loaded on demand after that.
+/// A full block of entries in a log's index of aborted transactions ([AbortedIndex]). Its entries
+/// stay on the heap until the log has stored them in a file, and are loaded on demand after that.
 ///
 /// Thread-safe. Its entries never change.
 public final class AbortedChunk {

@@ -6,11 +6,13 @@ import dev.weir.record.RecordBatch;
 
 import java.util.LinkedHashMap;
 
-/// Determines the entries of a corrupt [AbortedChunk] from the log's batches.
+/// Rebuilds a corrupt block of the index of aborted transactions ([AbortedChunk]) by scanning the
+/// log.
 ///
-/// The result lacks the transactions whose batches retention or compaction has removed. It
-/// therefore becomes a new chunk: a reader that already has those batches keeps failing on the old
-/// one. Not thread-safe.
+/// The scan cannot find transactions whose batches retention or compaction has removed, but a
+/// reader may have fetched those batches earlier. The result is therefore a new chunk. Such a
+/// reader keeps failing on the old chunk, instead of taking aborted records for committed ones. Not
+/// thread-safe.
 public final class AbortedChunkRebuilder {
 
     private final AbortedChunk corrupt;

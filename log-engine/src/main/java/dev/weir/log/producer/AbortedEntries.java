@@ -5,7 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 
-/// Consecutive entries of an [AbortedIndex], ordered by marker offset. Immutable.
+/// Consecutive entries of a log's index of aborted transactions ([AbortedIndex]), ordered by the
+/// offsets of their abort markers. Immutable.
 final class AbortedEntries {
 
     static final AbortedEntries EMPTY = new AbortedEntries(new long[0], 0, false);

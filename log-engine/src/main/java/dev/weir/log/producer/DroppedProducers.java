@@ -9,13 +9,13 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Remembers which producers of a partition were dropped within their [retry
-/// window][ProducerStates#RETRY_WINDOW_MS], as one range of ids for each owner tag and
-/// [series][ProducerOwner#seriesOf]. A leader cannot tell whether a batch of such a producer is a
-/// retry.
+/// Remembers the producers whose state a partition had to discard for lack of memory while they
+/// could [still retry a batch][ProducerStates#RETRY_WINDOW_MS]. The leader must recognize them,
+/// because it can no longer tell whether their batches are duplicates.
 ///
-/// New ids are higher than earlier ones of their series, so new producers are normally outside the
-/// range.
+/// To save memory, only one range of producer ids is kept for each user or client ([ProducerOwner])
+/// and each [series of ids][ProducerOwner#seriesOf]. Ids increase within a series, so new producers
+/// are normally outside the range.
 ///
 /// Not thread-safe.
 final class DroppedProducers {

@@ -6,10 +6,11 @@ import dev.weir.record.RecordBatchFormat;
 
 import java.util.zip.CRC32C;
 
-/// The owner of producer ids, with the *owner tag* that those ids contain.
+/// The user or client to which the memory of a producer's state is charged.
 ///
-/// The tag is a 17-bit hash of the owner. Followers and recovery see only a batch's bytes, and find
-/// its owner in the producer id. The layouts below are stored in logs and must not change.
+/// Followers and log recovery see only a batch's bytes, not who sent it. A producer id therefore
+/// contains an *owner tag*, a 17-bit hash of its owner. The layouts below, in which `n` is a
+/// counter, are stored in logs and must not change.
 ///
 /// | Value | Layout |
 /// |---|---|

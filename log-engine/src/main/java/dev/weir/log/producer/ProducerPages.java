@@ -12,9 +12,10 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
-/// Stores [encoded][ProducerEntryCodec] producer entries in small byte arrays, the *pages*, sorted
-/// by [key][ProducerOwner#keyOf]. An entry thus needs no object, and no choice of ids makes a
-/// lookup slow. Pages are never modified, so copies share them.
+/// Stores a partition's producer state compactly. The entries are [encoded][ProducerEntryCodec]
+/// into small byte arrays, the *pages*, sorted by [key][ProducerOwner#keyOf]. An entry thus needs
+/// no object, and no choice of ids makes a lookup slow. Pages are never modified, so copies share
+/// them.
 ///
 /// Not thread-safe.
 final class ProducerPages {

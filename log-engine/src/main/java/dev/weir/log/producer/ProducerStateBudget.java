@@ -21,8 +21,9 @@ import java.util.stream.Stream;
 
 /// Limits the memory of the producer state of all replicas on a node.
 ///
-/// The state is charged to [owner tags][ProducerOwner]: on a leader to that of the client that
-/// writes, and otherwise to the one in the producer id.
+/// Each producer's state is charged to an [owner][ProducerOwner], which is a user or client. A
+/// leader charges the client that writes. Followers and log recovery use the *tag*, a hash of the
+/// owner that the producer id contains.
 ///
 /// - A leader admits a new producer if the [FairShare] of its owner allows it. Otherwise the client
 ///   must retry. An owner's new producers thus do not displace one that may still retry a batch.

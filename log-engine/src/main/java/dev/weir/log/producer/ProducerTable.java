@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
-/// Holds the producers of one [ProducerStates], charges them to the node's budget, and removes them
-/// when memory is short.
+/// Holds the state of each producer in one partition, for [ProducerStates]. It counts that state
+/// against the node's memory limit, and removes producers when memory is short.
 ///
 /// A producer is *evicted* if its [retry window][ProducerStates#RETRY_WINDOW_MS] has ended.
 /// Otherwise it can only be *dropped*, which leaves a note in [DroppedProducers]. Either takes a

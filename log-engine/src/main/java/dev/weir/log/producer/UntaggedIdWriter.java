@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.log.producer;
 
-/// Identifies the client that starts most of the producers whose ids have no [owner
-/// tag][ProducerOwner], if it starts very many.
+/// Guesses which client to charge for the state of producers whose ids do not identify their
+/// [owner][ProducerOwner].
 ///
-/// Followers and recovery cannot tell who wrote with such an id. Nodes no longer assign them, so a
-/// client that keeps presenting new ones makes them up, and is the likely owner of the others.
+/// The producer ids that nodes assign contain a hash of the client, the *owner tag*, so that
+/// followers and log recovery know whom to charge. A client that keeps presenting new ids without a
+/// tag must be inventing them. If one client presents far more of them than all others together, it
+/// is presumed to own the remaining untagged ids too.
 ///
 /// Source: Boyer and Moore, "MJRTY: A Fast Majority Vote Algorithm", 1981. Not thread-safe.
 final class UntaggedIdWriter {

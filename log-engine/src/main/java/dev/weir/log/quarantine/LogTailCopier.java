@@ -13,7 +13,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Puts the end of a log into another directory of the same disk.
+/// Copies the end of a log into another directory on the same disk, to preserve records that are
+/// about to be truncated.
 ///
 /// A sealed segment that is needed as a whole gets a hard link, so at most the first and the active
 /// segment need space. The first cannot be linked, because the truncation shortens its file. Bytes

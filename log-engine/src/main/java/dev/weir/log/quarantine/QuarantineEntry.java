@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.OptionalLong;
 
-/// A directory with segments of one partition that are kept but not served.
+/// One directory in the quarantine. It holds segments that were removed from a partition's replica
+/// but may be the last copy of their records, so they are kept for an operator and not served to
+/// consumers.
 ///
 /// @param timeMs when the records were quarantined, in milliseconds since the Unix epoch; empty if
 ///   the directory's name does not record it

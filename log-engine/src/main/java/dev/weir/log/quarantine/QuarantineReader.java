@@ -13,7 +13,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Reads the intact batches of a [QuarantineEntry], one page at a time, and reports what it skips.
+/// Reads the intact batches of segments that a replica has set aside ([QuarantineEntry]), one page
+/// at a time, and reports what it skips.
 ///
 /// Thread-safe. It holds no file open, changes nothing, and blocks on disk I/O.
 public final class QuarantineReader {

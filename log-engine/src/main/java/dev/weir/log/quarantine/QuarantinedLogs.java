@@ -25,7 +25,8 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
-/// The quarantine of one data directory. Each entry is a directory named `<partition>.<milliseconds
+/// Manages the quarantine of one data directory, which keeps records that were removed from a
+/// replica but may be the last copy. Each entry is a directory named `<partition>.<milliseconds
 /// since the Unix epoch>.<reason>`, or a partition's directory in `discarded-*`.
 ///
 /// Thread-safe. All methods block on disk I/O.

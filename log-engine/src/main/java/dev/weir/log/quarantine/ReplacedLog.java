@@ -8,8 +8,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// An entry of the quarantine whose replica is copying the same offsets from the leader again.
-/// Until that copy is complete, nobody has verified that the leader's records are intact.
+/// A replica's previous log, which is kept in quarantine while the replica copies the same offsets
+/// from the leader again. It cannot be deleted before that copy is complete, because nobody has
+/// verified until then that the leader's records are intact.
 ///
 /// @param isOverdue whether the copy has stalled, so that an operator must learn of the entry
 public record ReplacedLog(QuarantineEntry entry, Origin origin, boolean isOverdue) {

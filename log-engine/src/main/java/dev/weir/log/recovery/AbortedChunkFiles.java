@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Stores the chunks of a log's [AbortedIndex], each in a file of its own that never changes. The
-/// name contains the checksum, so a chunk that is rebuilt with other content does not replace one
-/// that is still in use.
+/// Stores the chunks of a log's index of aborted transactions ([AbortedIndex]), each in a file of
+/// its own that never changes. The name contains the checksum, so a chunk that is rebuilt with
+/// other content does not replace one that is still in use.
 ///
 /// All methods block on disk I/O. Callers must serialize them; the chunks' own loads are
 /// thread-safe.

@@ -3,8 +3,8 @@ package dev.weir.log.recovery;
 
 import java.nio.file.Path;
 
-/// Recovery in the mode [RecoveryMode#REJECT_TORN_TAIL] would have had to discard the end of a log.
-/// Nothing was discarded.
+/// Thrown when a log ends in invalid bytes after a crash, and the mode
+/// [RecoveryMode#REJECT_TORN_TAIL] forbids recovery to truncate them. Nothing was discarded.
 public final class TornTailException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -10,9 +10,12 @@ import dev.weir.record.BatchValidator;
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 
-/// Restores the length of a batch whose CRC cannot confirm it, because the records are corrupt too.
-/// The index confirms it instead: only the original length leads to the batches that the chained
-/// checksum covers. The records stay corrupt until they are repaired from another replica.
+/// Repairs the length field of a stored batch whose records are corrupt too.
+///
+/// The batch's CRC cannot confirm a repaired length in that case, so the segment's index is used
+/// instead. It stores a running checksum over the batches, which matches only if the length leads
+/// to the original following batches. The records stay corrupt until they are repaired from another
+/// replica.
 public final class BatchLengthRepair {
 
     /// The size of the fields that a batch's length does not count.

@@ -16,8 +16,8 @@ import java.util.function.ToIntFunction;
 /// An index has an entry for every few KiB of batches, so the indexes of a large disk would not fit
 /// the heap. When they reach the limit, they are *downsampled*: only one entry remains for each
 /// interval of a segment, and the interval doubles until the indexes fit. Any subset of the entries
-/// is a valid index, because their checksums and timestamps are cumulative. The sidecars keep all
-/// entries, and a read or a repair looks up those that it needs.
+/// is a valid index, because their checksums and timestamps are cumulative. The index files on disk
+/// (sidecars) keep all entries, and a read or a repair looks up those that it needs.
 ///
 /// Thread-safe.
 public final class IndexMemoryLimit {

@@ -14,8 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// Finds index entries in a sidecar by binary search, without loading the whole file. A corrupt
-/// record can make it miss entries, but every entry that it returns is valid.
+/// Finds index entries in a segment's index file (its sidecar) by binary search, without loading
+/// the whole file. A corrupt record can make it miss entries, but every entry that it returns is
+/// valid.
 ///
 /// Blocks on disk I/O. Not thread-safe.
 final class SidecarSearch {

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/// Tests the order in which writes stop as the reserve of a full disk is used up.
+/// Tests the order in which writes of different priorities are refused as a full disk's reserved
+/// space is used up.
 class WritePriorityTest {
 
     @Test

@@ -35,7 +35,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
 
-/// Tests which frames and entries a replay applies, and which of the others it reports as lost.
+/// Tests which parts of the write-ahead journal are applied after a crash, and which of the skipped
+/// parts are reported as lost.
 class JournalReplayTest {
 
     private static final long JOURNAL_ID = 77;

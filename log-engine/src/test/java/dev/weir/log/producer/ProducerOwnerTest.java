@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests the owner tags in producer ids.
+/// Tests the hash of the user or client (the owner tag) that is embedded in producer ids.
 class ProducerOwnerTest {
 
     private static final long FIRST_TRANSACTIONAL =

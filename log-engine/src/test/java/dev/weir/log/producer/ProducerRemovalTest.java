@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 
-/// Tests whom a partition refuses near its limit, and after it has dropped producers.
+/// Tests which producers a partition refuses when its producer state is near the limit, and after
+/// it has had to discard the state of some producers.
 class ProducerRemovalTest {
 
     private static final long NOW_MS = 1_800_000_000_000L;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import java.nio.file.Path;
 import java.util.List;
 
-/// Tests which directories count as entries of the quarantine.
+/// Tests which directories `QuarantinedLogs` recognizes as logs that a replica has set aside.
 class QuarantinedLogsTest {
 
     private static final Path DIRECTORY = Path.of("/data");

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 
-/// Tests that the cache returns exactly the requested appends or nothing, and that it is bounded.
+/// Tests that the cache of recently appended batches returns exactly the requested appends or
+/// nothing, and that it is bounded.
 class AppendCacheTest {
     private static final int SIZE = batchAt(0).remaining();
 

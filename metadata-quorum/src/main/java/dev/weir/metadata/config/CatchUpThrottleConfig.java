@@ -6,8 +6,9 @@ import dev.weir.metadata.image.ConfigsImage;
 
 import java.util.Optional;
 
-/// Reads the limits of catch-up replication from the cluster metadata. All rates are in bytes per
-/// second and at least [#MIN_BYTES_PER_SECOND]. The results are the same on every node.
+/// Reads the replication throttles for replicas outside the ISR from the cluster metadata. All
+/// rates are in bytes per second and at least [#MIN_BYTES_PER_SECOND]. The results are the same on
+/// every node.
 ///
 /// A node's limit is the first of these that is set: Kafka's key for the direction, the node's
 /// `replica.catchup.bytes.per.second`, the cluster's, and the default.

@@ -7,8 +7,9 @@ import dev.weir.common.FairShare;
 import dev.weir.common.ResourceOwner;
 import dev.weir.metadata.record.MetadataChangeAuthor;
 
-/// Gives each user a [FairShare] of the controller's queue, through however many nodes it sends its
-/// commands. Some of the queue therefore always remains for other users and for the nodes.
+/// Limits each user to a [FairShare] of the controller's command queue, even if the user sends
+/// commands through several nodes. Some of the queue therefore always remains for other users and
+/// for the nodes.
 ///
 /// Thread-safe.
 final class CommandQueueShare {

@@ -4,8 +4,8 @@ package dev.weir.metadata.controller;
 import java.util.List;
 import java.util.SortedSet;
 
-/// Connects the controller's check for rolled-back metadata to its node (ADR 0045). Called on the
-/// controller's thread.
+/// The callbacks that the controller needs to detect that its metadata was restored from an older
+/// copy, and to stop its node in that case (ADR 0045). Called on the controller's thread.
 public interface RollbackHandler {
 
     /// Returns the node ids of the current voters.

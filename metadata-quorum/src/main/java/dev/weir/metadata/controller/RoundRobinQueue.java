@@ -6,7 +6,8 @@ import dev.weir.common.ResourceOwner;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 
-/// A queue whose owners take turns. The entries of one owner keep their order. Not thread-safe.
+/// A queue that groups its entries by owner, such as the user that sent a command, and serves the
+/// owners round-robin. The entries of one owner keep their order. Not thread-safe.
 final class RoundRobinQueue<T> {
     private final LinkedHashMap<ResourceOwner, ArrayDeque<T>> queues = new LinkedHashMap<>();
 

@@ -7,7 +7,7 @@ import org.pcollections.TreePMap;
 import java.util.HashMap;
 import java.util.Map;
 
-/// A number for each key, which is 0 unless it has been changed. Immutable.
+/// A map from keys to counts, in which an absent key has the count 0. Immutable.
 ///
 /// @param byKey the numbers other than 0
 public record Counts<K extends Comparable<K>>(PSortedMap<K, Long> byKey) {

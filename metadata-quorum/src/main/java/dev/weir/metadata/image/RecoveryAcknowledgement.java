@@ -6,8 +6,9 @@ import dev.weir.metadata.record.ConfigSet;
 
 import java.util.OptionalLong;
 
-/// Stores which quorum recovery an operator has last acknowledged. A recovery counts as a possible
-/// loss until then, because the survivor's metadata may have lacked topics or leader changes.
+/// Stores which run of `weir recover-quorum` an operator has last acknowledged. A recovery counts
+/// as a possible loss of records until it is acknowledged, because the surviving voter's metadata
+/// may have lacked topics or leader changes.
 ///
 /// The [RecoveryEpoch] is stored as cluster configuration under a reserved key, which clients can
 /// neither set nor remove. Stateless.

@@ -25,8 +25,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 
-/// Replaces the identity and the Raft storage of a metadata directory, in a way that survives a
-/// crash at any point.
+/// Replaces the identity and the Raft storage of a metadata directory for `weir recover-quorum`, in
+/// a way that survives a crash at any point.
 ///
 /// 1. [#prepare] writes the new files to `recovery.tmp/new/`, which a node ignores.
 /// 2. It renames `recovery.tmp` to `recovery-pending`. From then on the node does not start, and

@@ -14,7 +14,8 @@ import java.util.SortedSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/// Writes the [RollbackMarker] and halts the node when its controller has proof of a rollback.
+/// Halts the node when its controller finds that the metadata was restored from an older copy. It
+/// first writes the [RollbackMarker], which keeps the node from starting again.
 ///
 /// @param directory the metadata directory
 record RollbackHalter(

@@ -9,9 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.SortedSet;
 
-/// The file `rolled-back` in a metadata directory, which records that observers have proved a
-/// rollback of this voter's metadata (ADR 0045). The voter does not start while the file exists,
-/// because those observers may be down at its next start. A quorum recovery removes the file.
+/// The file `rolled-back` in a metadata directory, which records that this voter's metadata was
+/// restored from an older copy: observers have applied changes that it lacks (ADR 0045). The voter
+/// does not start while the file exists, because those observers may be down at its next start. A
+/// quorum recovery removes the file.
 ///
 /// The file holds one line of UTF-8 for operators, which Weir does not read.
 final class RollbackMarker {

@@ -6,7 +6,8 @@ import dev.weir.metadata.common.ArgumentChecks;
 import java.util.UUID;
 
 /// A metadata record that stores that an operator has accepted a partition's possible loss of
-/// records. It changes no epoch. Written only from [FeatureLevelSet#RECOVERY_LEVEL].
+/// records. It changes neither the leader epoch nor the partition epoch. Requires
+/// [FeatureLevelSet#RECOVERY_LEVEL].
 ///
 /// @param uncleanEpoch the partition's current [PartitionState#uncleanEpoch]; at least 1
 public record LossAcknowledged(UUID topicId, int partition, int uncleanEpoch)

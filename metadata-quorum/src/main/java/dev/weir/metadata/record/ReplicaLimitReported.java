@@ -3,8 +3,10 @@ package dev.weir.metadata.record;
 
 import dev.weir.metadata.common.ArgumentChecks;
 
-/// A metadata record that adds the limit on replicas to the registration of a broker that started
-/// below [FeatureLevelSet#GROWTH_LEVEL]. The broker keeps its session and its leaderships.
+/// A metadata record that adds to a broker's registration the number of replicas that it can host.
+/// It is needed after an upgrade, because a broker that started below
+/// [FeatureLevelSet#GROWTH_LEVEL] has registered without that number. The broker keeps its session
+/// and its leaderships.
 ///
 /// @param maxReplicas the number of replicas that fit the process's heap; at least 1
 public record ReplicaLimitReported(int nodeId, long registrationNumber, int maxReplicas)

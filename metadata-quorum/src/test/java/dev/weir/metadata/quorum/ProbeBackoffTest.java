@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/// Tests the delays between the probes of an address.
+/// Tests the growing delays between the probes of a voter's address that does not respond.
 class ProbeBackoffTest {
     @Test
     void reportsTheFirstFailureAndDoublesTheDelayUpToAMinute() {

@@ -13,7 +13,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Tests which positions an observer can resume from.
+/// Tests from which metadata offsets an observer can resume with a voter's `RecentBatches`, instead
+/// of loading the whole image.
 class RecentBatchesTest {
     private final RecentBatches recent = new RecentBatches();
     private final ClusterImage first = activate(ClusterImage.EMPTY);

@@ -13,7 +13,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/// Tests which role a metadata directory gives its node.
+/// Tests how the contents of a metadata directory determine whether its node starts as a voter or
+/// an observer.
 class VoterDirectoryTest {
     private final UUID clusterId = UUID.randomUUID();
     @TempDir private Path path;

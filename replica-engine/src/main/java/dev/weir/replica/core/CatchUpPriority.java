@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// The order in which partitions get catch-up bandwidth, most urgent first. A partition gets none
-/// while one of a higher priority is waiting for it.
+/// The order in which partitions get the throttled bandwidth for replicas outside the ISR, most
+/// urgent first. A partition gets none while one of a higher priority is waiting for it.
 public enum CatchUpPriority {
     /// The ISR is too small for `acks=all`, so the partition rejects writes.
     BELOW_MIN_ISR,

@@ -7,13 +7,14 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 
-/// A token bucket that divides a byte rate among replication sessions.
+/// A token bucket that divides a throttled byte rate among the replicas that are catching up. A
+/// *session* is the replication of one partition to one follower.
 ///
-/// Sessions queue for grants. A grant is worth [#GRANT_NS] of the rate, so that data flows in
-/// small, evenly spaced pieces. Sessions of a higher [CatchUpPriority] are served first, and those
-/// of equal priority get equal numbers of bytes (start-time fair queueing). Batches cannot be
-/// split, so a session may spend more than it was granted; the excess delays the next grant to any
-/// session.
+/// Sessions queue for *grants*, each of which permits a number of bytes. A grant is worth
+/// [#GRANT_NS] of the rate, so that data flows in small, evenly spaced pieces. Sessions of a higher
+/// [CatchUpPriority] are served first, and those of equal priority get equal numbers of bytes
+/// (start-time fair queueing). Batches cannot be split, so a session may spend more than it was
+/// granted; the excess delays the next grant to any session.
 ///
 /// Not thread-safe. All times are monotonic nanoseconds.
 public final class CatchUpRateLimiter {

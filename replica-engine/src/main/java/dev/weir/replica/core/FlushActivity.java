@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// The running flushes of a disk, and its recent slow ones. Immutable.
+/// A snapshot of the flushes that are in progress on a disk, and of its recent slow flushes.
+/// Immutable.
 ///
 /// @param oldestRunningMs the age of the oldest flush in progress; 0 if there is none
 /// @param slowCount the number of flushes that took at least [#SLOW_MS] and ended in the last

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// The start of the epoch of a leader that was elected from the ELR, in which the other members of
-/// the ELR can compare their logs with the leader's (ADR 0046).
+/// A short period after a leader is elected from the eligible leader replicas (ELR), in which the
+/// other members of the ELR can compare their logs with the leader's. The leader may have lost
+/// records that one of them still has (ADR 0046).
 ///
 /// A member with a longer log can take over only while it is in the ELR and the leader has appended
 /// nothing. While the window is open, the leader therefore rejects even `acks=0` and `acks=1`, and

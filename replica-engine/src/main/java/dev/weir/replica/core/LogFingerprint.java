@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// The checksums of two batches, which show whether two logs have the same records in a leader
-/// epoch. After a quorum recovery, the epoch's number does not, because the lost and the recovered
-/// metadata may both have assigned it (ADR 0045).
+/// The checksums of two batches, with which replicas check that they have the same records in a
+/// leader epoch.
+///
+/// Normally, equal epochs and offsets imply equal records. After `weir recover-quorum` they may
+/// not, because the lost and the recovered metadata may both have assigned the same epoch (ADR
+/// 0045).
 ///
 /// Each value has the checksum of the header fields that compaction preserves in its high 32 bits,
 /// and that of the records in its low 32 bits. Either half is 0 if it is unknown: the first if the

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// The common outcome of consecutive transactions of one producer id.
+/// States that a range of consecutive transactions of one producer id all committed or all aborted.
+/// The transactions are identified by their producer epochs.
 ///
 /// @param firstEpoch the first epoch that has ended, inclusive
 /// @param lastEpoch the last epoch that has ended, inclusive

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// Identifies one request of a participant to accept writes from a producer. A participant takes a
-/// higher registration whenever it discards a grant, which invalidates all earlier responses.
+/// Identifies a request in which a partition asks the transaction coordinator for permission (a
+/// *grant*) to accept a producer's writes.
+///
+/// Responses can arrive late. Whenever the partition discards a grant, it therefore continues with
+/// a higher registration, which invalidates the responses to all earlier ones.
 ///
 /// @param leaderEpoch the participant's leader epoch
 /// @param number increases within the leader epoch

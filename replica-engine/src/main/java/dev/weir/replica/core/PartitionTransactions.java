@@ -13,8 +13,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 
-/// The transactions of a partition during one leader epoch. Hosts a [TransactionParticipant] on the
-/// partition's log: writes are batches, and a transaction ends with a marker.
+/// Manages the transactions in a partition during one leader epoch. It connects a
+/// [TransactionParticipant], which communicates with the transaction coordinators, to the
+/// partition's log: it appends the batches that the participant admits, and a marker when a
+/// transaction ends.
 ///
 /// Not thread-safe: owned by the replica's state machine.
 final class PartitionTransactions implements TransactionParticipant.Host<ReplicaEvent.Produce> {

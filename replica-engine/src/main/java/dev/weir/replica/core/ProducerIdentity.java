@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// The producer id and epoch that a transaction coordinator assigned to a transactional id. The
-/// identities of one transactional id increase in their natural order.
+/// The producer id and epoch that a transaction coordinator assigned to a transactional id. For one
+/// transactional id, a later identity always compares as greater than an earlier one.
 public record ProducerIdentity(long producerId, short epoch)
         implements Comparable<ProducerIdentity> {
 

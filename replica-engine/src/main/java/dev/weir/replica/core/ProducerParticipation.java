@@ -11,12 +11,14 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Supplier;
 
-/// The state of one producer id at a [TransactionParticipant]: its grant, its open transaction and
-/// its waiting writes.
+/// The state that a partition's [TransactionParticipant] keeps for one producer id: the
+/// coordinator's permission to accept its writes (the *grant*), its open transaction, and the
+/// writes that wait for a grant.
 ///
-/// If a transaction is open and there is a grant, both have the same epoch. Discarding a grant
-/// always takes a new registration, so a response for the current registration without a grant is
-/// newer than every write of the open transaction.
+/// If there are both an open transaction and a grant, they have the same epoch. Whenever a grant is
+/// discarded, later queries to the coordinator use a new [ParticipantRegistration]. While there is
+/// no grant, a response with the current registration is therefore known to be newer than every
+/// write of the open transaction.
 ///
 /// Not thread-safe.
 final class ProducerParticipation<W> {

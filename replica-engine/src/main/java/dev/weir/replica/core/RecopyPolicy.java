@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// Decides whether a follower whose log is a prefix of the leader's must copy the log again,
-/// because compaction could otherwise leave the two with different keys or values.
+/// Decides whether a lagging follower of a compacted partition must copy the whole log again
+/// instead of continuing at its end.
+///
+/// For example, the leader may have removed a tombstone that the follower has not received. If the
+/// follower continued, it would keep the deleted key forever.
 final class RecopyPolicy {
 
     private RecopyPolicy() {}

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.replica.core;
 
-/// Checks the invariants of a [ReplicaStateMachine] after each event, before any of the event's
-/// effects is executed. A violation stops the replica, so that a bug cannot acknowledge, serve or
-/// overwrite records.
+/// Checks the invariants of a [ReplicaStateMachine] after each event, before any resulting append,
+/// message or response is carried out. A violation stops the replica, so that a bug cannot
+/// acknowledge, serve or overwrite records.
 ///
 /// Every check must hold for any input from clients, other replicas and the controller, including
 /// after an unclean election or the restore of a disk. For example, the high watermark may exceed

@@ -9,8 +9,8 @@ import java.util.OptionalLong;
 /// A one-way message between a transaction coordinator and a participant. A participant is a
 /// partition, or a partition of `__consumer_offsets` on behalf of its groups.
 ///
-/// Messages may be lost, duplicated or reordered. Participants repeat queries, and coordinators
-/// repeat outcomes.
+/// Messages may be lost, duplicated or reordered. Participants therefore resend their queries, and
+/// coordinators resend their decisions to commit or abort.
 public sealed interface TransactionMessage {
     /// Returns the partition whose leader sends or receives the message.
     TopicIdPartition participant();

@@ -17,12 +17,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 
-/// The participant's side of the transaction protocol, for one leader epoch of one partition. It
+/// Implements a partition leader's side of the transaction protocol, for one leader epoch. It
 /// admits transactional writes, and ends transactions as their coordinator decides. See
 /// `docs/internals/transactions.md`.
 ///
-/// A write is admitted only with a grant for exactly its epoch, and waits for one otherwise. While
-/// a transaction is open, the participant keeps querying its coordinator, so it cannot hang.
+/// A write waits until the coordinator has sent a *grant*, which permits writes with exactly that
+/// producer id and epoch. While a transaction is open, the participant keeps asking the coordinator
+/// for its outcome, so that the transaction cannot hang.
 ///
 /// Deterministic and not thread-safe. All times are monotonic milliseconds.
 ///

@@ -3,7 +3,8 @@ package dev.weir.replica.core;
 
 import dev.weir.common.StableConstants;
 
-/// The reason why a participant did not accept a transactional write. Nothing was stored.
+/// The reason why a partition leader or group coordinator did not accept a transactional write.
+/// Nothing was stored.
 @StableConstants
 public enum TransactionRejection {
     /// The coordinator's grant, or the outcome of the previous transaction, did not arrive in time.

@@ -4,11 +4,12 @@ package dev.weir.replica.core;
 import dev.weir.record.RecordBatchFormat;
 
 /// The range of producer ids that transaction coordinators assign. Each id contains the index of
-/// its coordinator's partition, so a participant can find the coordinator of any batch in its log.
+/// its coordinator's partition, so a partition leader can find the coordinator of any batch in its
+/// log.
 ///
-/// An id is `2^52 + shard * 2^46 + n`, where `n` may contain the [tag of its
-/// owner][dev.weir.log.producer.ProducerOwner]. All ids are below 2^53, which keeps them exact in
-/// JavaScript.
+/// An id is `2^52 + shard * 2^46 + n`, where `shard` is that index and `n` may contain a [hash of
+/// the client][dev.weir.log.producer.ProducerOwner]. All ids are below 2^53, which keeps them exact
+/// in JavaScript.
 public final class TransactionalProducerIds {
     /// The number of partitions of `__transaction_state`. It can never change.
     public static final int SHARD_COUNT = 24;

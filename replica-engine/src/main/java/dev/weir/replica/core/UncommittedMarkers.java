@@ -4,8 +4,11 @@ package dev.weir.replica.core;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
-/// Tracks which producers may have a transaction marker above a leader's high watermark. The others
-/// need not wait for the high watermark, which may be stuck at the records of other applications.
+/// Tracks which producers may have a transaction marker above the leader's high watermark.
+///
+/// A leader acknowledges the end of a transaction to the coordinator only when the producer's
+/// markers are committed. For all other producers it can do so at once, even if the high watermark
+/// is stuck at the records of another application.
 ///
 /// Not thread-safe: owned by the replica's state machine.
 final class UncommittedMarkers {

@@ -3,9 +3,9 @@ package dev.weir.replica.recovery;
 
 import java.util.Optional;
 
-/// A fact that shows that deleting some records of a replica loses nothing that is still needed.
-/// [RecordDisposer] quarantines the records for which it has none. Age and lack of disk space alone
-/// are not evidence.
+/// A reason why records can safely be deleted from a replica. Without such a reason,
+/// [RecordDisposer] sets the records aside in quarantine, because they may be the last copy. Age
+/// and lack of disk space alone are not sufficient.
 sealed interface DeletionEvidence {
 
     /// The records were never committed. They are above the replica's high watermark, and a leader

@@ -20,9 +20,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 
-/// Decides whether the records that a replica gives up are deleted or quarantined, and does it (ADR
-/// 0044). It deletes only with [DeletionEvidence]. Otherwise the records are durably in quarantine
-/// before the log changes. No other class may truncate, reset, replace or delete a log.
+/// Removes records from a replica without destroying what may be their last copy (ADR 0044).
+/// Records are deleted only if [DeletionEvidence] shows that they are no longer needed. Otherwise
+/// they are first saved durably in the quarantine, from which an operator can restore them. No
+/// other class may truncate, reset, replace or delete a log.
 ///
 /// Stateless. All methods block on the disk, are durable on return, and throw
 /// [dev.weir.log.LogException] if it fails. After a `DiskFullException`, a call may be repeated.

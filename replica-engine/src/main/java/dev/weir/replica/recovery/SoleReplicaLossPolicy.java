@@ -5,9 +5,9 @@ import dev.weir.log.recovery.RecoveryMode;
 import dev.weir.replica.core.Durability;
 import dev.weir.replica.core.PartitionAssignment;
 
-/// Decides whether the only replica of a partition must stay offline until it is salvaged, because
-/// it has or may have lost acknowledged records. If it continued, new records would get their
-/// offsets.
+/// Decides whether the only replica of a partition must stay offline until an operator runs `weir
+/// topic salvage`, because it has or may have lost acknowledged records. If it continued, new
+/// records would get their offsets.
 public final class SoleReplicaLossPolicy {
 
     private SoleReplicaLossPolicy() {}

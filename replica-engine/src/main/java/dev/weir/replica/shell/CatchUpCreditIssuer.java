@@ -13,11 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.function.Consumer;
 
-/// Applies the node's incoming throttle to a follower that is catching up. It obtains grants from
-/// the throttle and passes them to the leader as credit, in the follower's acknowledgements.
+/// Limits the rate at which a follower outside the ISR receives records. Leaders push records to
+/// their followers, so the follower must tell the leader how many bytes it may send. This class
+/// obtains that *credit* from the node's incoming throttle, and adds it to the follower's
+/// acknowledgements.
 ///
-/// The follower never delays reading or acknowledging, so a throttled session trips no timeout and
-/// holds up no other session on its stream.
+/// The follower never delays reading or acknowledging, so a throttled partition causes no timeout
+/// and holds up no other partition on the same stream.
 ///
 /// Not thread-safe: confined to the partition's mailbox.
 final class CatchUpCreditIssuer {

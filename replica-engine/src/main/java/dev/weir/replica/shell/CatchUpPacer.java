@@ -7,13 +7,12 @@ import dev.weir.replica.core.ReplicaMessage;
 
 import org.jspecify.annotations.Nullable;
 
-/// Decides when a leader may push to a follower that is catching up, and how much.
+/// Decides when a leader may send records to a follower that is catching up, and how many bytes.
 ///
-/// A throttled push needs both a grant from this node's outgoing throttle and credit from the
-/// follower's incoming throttle. In addition, every byte that is appended to the log during the
-/// session lets one byte pass unthrottled. The follower's backlog therefore shrinks at the
-/// throttled rate, however fast the partition is written. Unused exemptions are kept only up to
-/// [#MAX_EXEMPT_BYTES].
+/// Both this node's outgoing throttle and the follower's incoming throttle must allow the bytes. In
+/// addition, every byte that is appended to the log while the follower catches up lets one byte
+/// pass unthrottled. The follower's backlog therefore shrinks at the throttled rate, however fast
+/// the partition is written. Unused exemptions are kept only up to [#MAX_EXEMPT_BYTES].
 ///
 /// Not thread-safe: confined to the partition's mailbox.
 final class CatchUpPacer {

@@ -17,7 +17,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/// Finds the disk that limits the growth of a coordinator's log (ADR 0047).
+/// Determines how much a partition of a coordinator's topic, such as `__consumer_offsets`, can
+/// still grow, from the free disk space of its leader and followers (ADR 0047).
 ///
 /// The log commits nothing once too few followers have space for the minimum ISR, even if the
 /// leader's disk is empty. Followers that are low on space therefore report it in their

@@ -14,7 +14,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
-/// Executes a [ReplicaEffect.ReadFingerprint] on a reader thread. Thread-safe.
+/// Reads the batch checksums with which two replicas check that they have the same records in a
+/// leader epoch. It executes a [ReplicaEffect.ReadFingerprint] on a reader thread. Thread-safe.
 ///
 /// @param mailbox submits the result to the partition's mailbox
 record LogFingerprintReader(

@@ -13,9 +13,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/// Watches a replica that is copying the offsets of a [ReplacedLog] again. Passes the old log to
-/// [RecordDisposer] once the copy is complete or an unclean election has made it useless as
-/// evidence, and marks the old log as overdue if the copy stalls.
+/// Watches a replica that has set its old log aside ([ReplacedLog]) and is copying the records from
+/// the leader again.
+///
+/// When the copy is complete, [RecordDisposer] decides whether the old log can be deleted. It is
+/// also called after an unclean election, because the copy then no longer proves that the old
+/// records are safe. If the copy stalls, the old log is marked as overdue, so that an operator
+/// learns of it.
 ///
 /// Confined to the partition's mailbox, except for [#reload]. Disk I/O runs on other threads.
 final class ReplacedLogMonitor {

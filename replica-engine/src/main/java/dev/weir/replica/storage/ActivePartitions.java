@@ -17,9 +17,9 @@ import java.util.function.Predicate;
 /// Divides the open partitions of a data directory into *active* and *idle* ones. Periodic tasks
 /// visit only the active ones, so their cost does not grow with the others (ADR 0051).
 ///
-/// A partition becomes idle when it has had no turn for [#QUIET_CHECKPOINTS] checkpoints, [is
-/// quiescent][LocalPartition#isQuiescent], and needs neither a checkpoint nor a cleanup. It becomes
-/// active with its next turn, when a cleanup is due, or through [#activate].
+/// A partition becomes idle when it has processed no event for [#QUIET_CHECKPOINTS] checkpoints,
+/// [is quiescent][LocalPartition#isQuiescent], and needs neither a checkpoint nor a cleanup. It
+/// becomes active with its next event, when a cleanup is due, or through [#activate].
 ///
 /// Thread-safe. [#onCheckpoint] and [#activateDue] must be called by one thread.
 final class ActivePartitions {

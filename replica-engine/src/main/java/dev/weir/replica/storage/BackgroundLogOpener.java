@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 
-/// Opens the logs that no request has opened since the start, so that lost or corrupt files are
-/// detected and retention applies.
+/// Opens logs in the background after a node has started. A log is otherwise opened only on first
+/// use, but unused logs must be opened too, so that lost or corrupt files are detected and
+/// retention applies.
 ///
 /// It opens one log at a time, so a request never queues behind it. It pauses after each round, and
 /// the rounds start small, because the first requests after a start compete for the processors.

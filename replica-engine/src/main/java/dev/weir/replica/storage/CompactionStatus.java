@@ -5,7 +5,8 @@ import dev.weir.common.TopicIdPartition;
 
 import java.util.OptionalLong;
 
-/// An open replica that is due for compaction, or cannot remove its expired tombstones.
+/// Describes, for status reports, a replica that is due for compaction, or cannot remove its
+/// expired tombstones.
 ///
 /// @param backlogBytes the size of the segments that it has to compact
 /// @param isBehind whether that backlog keeps growing or has stalled

@@ -7,7 +7,9 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.UUID;
 
-/// The metadata under which the partitions of a data directory were last used.
+/// Identifies the state of the cluster metadata under which a data directory's partitions were last
+/// used. A starting node compares it with the current metadata, to detect that the metadata was
+/// restored from an older copy or created anew.
 ///
 /// @param path the data directory
 /// @param position a position at or after the last change of its partitions

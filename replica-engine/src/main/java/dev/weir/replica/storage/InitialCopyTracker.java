@@ -10,13 +10,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// Tracks the leader from which each empty replica of a compacted partition copies its log, until
-/// the replica is in sync for the first time. It tracks only copies that began below feature level
-/// 7, because a leader may then run a version without purge offsets, which `RecopyPolicy` needs.
+/// Ensures that a new replica of a compacted partition copies its log from a single leader, until
+/// it is in sync for the first time. This applies only to copies that began below feature level 7.
+/// From that level on, all leaders report how far they have removed tombstones, and `RecopyPolicy`
+/// uses that instead.
 ///
-/// Such a copy must come from one leader. Replicas compact independently, so one may still have a
-/// record and its tombstone after another has removed both. A copy that took the record from the
-/// first and continued from the second would keep the deleted key.
+/// Replicas compact independently, so one may still have a record and its tombstone after another
+/// has removed both. A copy that took the record from the first and continued from the second would
+/// keep the deleted key.
 ///
 /// An [InitialCopyMarker] identifies the copy after a restart. The node does not know which leaders
 /// it missed, so it continues only in the leader epoch in which the copy began. A log without a

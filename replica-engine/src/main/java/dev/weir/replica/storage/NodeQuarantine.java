@@ -17,8 +17,11 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
-/// The quarantine of all open data directories of a node. It includes the orphaned partitions,
-/// which keep their directory names so that their own metadata can use them again.
+/// Gives access to the quarantined records in all open data directories of a node. These records
+/// are not served, but are kept because they may be the last copy.
+///
+/// They include *orphaned* partitions, which the cluster metadata does not know. Those keep their
+/// directory names, so that they can be used again if the original metadata is restored.
 ///
 /// Thread-safe. Methods that read or delete block on the disk, and throw [LogException] if it
 /// fails.

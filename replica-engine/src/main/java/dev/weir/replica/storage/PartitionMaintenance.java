@@ -10,8 +10,8 @@ import dev.weir.replica.shell.PartitionContext;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The periodic work for the [ActivePartitions] of a data directory: ticks, retention and
-/// compaction.
+/// Runs the periodic work for the recently used partitions of a data directory
+/// ([ActivePartitions]): timer ticks, retention and compaction.
 ///
 /// One thread calls [#tick]. The checkpoint thread calls the other methods, except where noted.
 final class PartitionMaintenance {

@@ -11,9 +11,10 @@ import org.slf4j.LoggerFactory;
 import java.nio.file.Path;
 import java.util.UUID;
 
-/// Opens a data directory, and waits while its disk is too full for that. The replay of a journal
-/// can need as much space as the journal has, which exceeds the ballast (ADR 0047). A failed
-/// attempt keeps the journal, so it can be repeated.
+/// Opens a data directory, and waits while its disk is too full for that. After a crash, replaying
+/// the write-ahead journal can need as much free space as the journal's size, which is more than
+/// the node holds back in placeholder files (ADR 0047). A failed attempt keeps the journal, so it
+/// can be repeated.
 ///
 /// The node cannot run without its main directory, so that wait has no timeout. Another directory
 /// fails after about six seconds, or at once if a flush has failed, so that it does not keep the

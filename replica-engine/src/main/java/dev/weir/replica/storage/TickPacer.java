@@ -3,7 +3,8 @@ package dev.weir.replica.storage;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 
-/// Limits the share of the workers' time that partition ticks take.
+/// Limits the share of the worker threads' time that goes to *ticks*, the periodic events with
+/// which partitions check their timeouts.
 ///
 /// A *round* is one task that ticks all partitions of a directory that wait for something. After a
 /// failover these can be thousands, and a round can take longer than the tick interval. Rounds

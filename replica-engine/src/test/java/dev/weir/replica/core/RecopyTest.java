@@ -18,7 +18,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /// Tests when a log is copied again because it may have missed a removed tombstone. The replica has
-/// 20 committed records of epoch 3, and a purge offset of 10.
+/// 20 committed records of epoch 3, and may have removed tombstones below offset 10 (its purge
+/// offset).
 class RecopyTest {
     private static final List<Integer> BOTH = List.of(NODE, OTHER);
 

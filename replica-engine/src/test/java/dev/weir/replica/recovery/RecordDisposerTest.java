@@ -41,8 +41,9 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.LongStream;
 
-/// Tests when records are deleted and when they are quarantined. The log has the offsets 0 to 9 in
-/// leader epoch 2 and 10 to 29 in epoch 4, in several segments.
+/// Tests when records are deleted and when they are set aside in quarantine as a possible last
+/// copy. The log has the offsets 0 to 9 in leader epoch 2 and 10 to 29 in epoch 4, in several
+/// segments.
 class RecordDisposerTest {
 
     private static final Path DATA = Path.of("/data");

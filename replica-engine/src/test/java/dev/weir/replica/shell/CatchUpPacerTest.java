@@ -8,7 +8,8 @@ import dev.weir.replica.core.CatchUpPriority;
 
 import org.junit.jupiter.api.Test;
 
-/// Tests how many bytes a leader may push without the catch-up throttle.
+/// Tests how many bytes a leader may send to a lagging follower without counting them against the
+/// replication throttle.
 class CatchUpPacerTest {
     private static final int MIB = 1 << 20;
 

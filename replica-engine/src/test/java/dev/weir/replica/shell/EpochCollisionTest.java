@@ -26,8 +26,9 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Tests a quorum recovery after two histories of the metadata have assigned the same leader
-/// epochs. Both continue from the record `common`.
+/// Tests replicas that have different records in the same leader epoch, because the metadata before
+/// and after a quorum recovery both assigned that epoch. The logs diverge after the record
+/// `common`.
 class EpochCollisionTest {
 
     private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(2);

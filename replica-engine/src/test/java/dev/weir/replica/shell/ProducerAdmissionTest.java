@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.OptionalInt;
 
-/// Tests how a leader responds when an owner is at its share of the node's producer state.
+/// Tests how a leader responds when a user or client has used up its share of the node's memory for
+/// producer state.
 class ProducerAdmissionTest {
 
     private final PartitionFixture fixture = PartitionFixture.leading();

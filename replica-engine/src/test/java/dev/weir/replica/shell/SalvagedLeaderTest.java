@@ -17,7 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Tests the return of node 3, whose log is intact, after node 1 was salvaged without it.
+/// Tests a replica with an intact log (node 3) that returns after the partition was rebuilt from
+/// damaged data on node 1 (a salvage).
 class SalvagedLeaderTest {
 
     private final InMemoryReplicaCluster cluster = new InMemoryReplicaCluster(3);

@@ -46,7 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /// Tests a copy of a compacted partition that a restart of the copying node (node 1) interrupts.
-/// The leaders have no purge offsets.
+/// The leaders do not report how far they have removed tombstones.
 ///
 /// The values at offsets 0 to 3 are `first`, `deleted`, a tombstone for it, and `last`. Node 2
 /// still has all four, and has sent the first two. Node 3 has removed offsets 1 and 2.

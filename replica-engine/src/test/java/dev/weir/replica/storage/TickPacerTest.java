@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Tests when [TickPacer] allows the next round of ticks.
+/// Tests when [TickPacer] allows the next round of periodic timer events for partitions.
 class TickPacerTest {
 
     private final TickPacer pacer = new TickPacer();

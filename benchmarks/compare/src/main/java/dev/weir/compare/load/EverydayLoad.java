@@ -3,8 +3,8 @@ package dev.weir.compare.load;
 
 import java.util.Locale;
 
-/// The loads of ordinary applications: records with random keys, default client settings, and
-/// consumer groups that read along.
+/// The benchmark workloads that imitate ordinary applications. Records have random keys, clients
+/// use their default settings, and consumer groups read the records as they are written.
 public enum EverydayLoad {
     /// The keyed load at a rate that is meant to leave half of two cores idle with either system.
     LIGHT(100, 1, 50, 1_000, 1),

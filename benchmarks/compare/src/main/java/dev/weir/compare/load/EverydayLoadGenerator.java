@@ -19,10 +19,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/// Runs an [EverydayLoad]. It runs in the harness's own process, so that the clients are compiled
-/// once and not in competition with the nodes during every run.
+/// Produces and consumes the records of one benchmark workload ([EverydayLoad]). The clients run in
+/// the benchmark's own process, so the JIT compiles them only once and does not compete with the
+/// nodes for CPU in every run.
 ///
-/// Latency lasts from the time at which a record is due until a consumer has it. Not thread-safe.
+/// Latency is measured from a record's scheduled send time until a consumer receives it. Not
+/// thread-safe.
 public final class EverydayLoadGenerator implements AutoCloseable {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
     private static final long RECEIVE_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(2);

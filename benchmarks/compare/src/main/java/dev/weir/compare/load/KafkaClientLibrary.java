@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/// Kafka's Java client.
+/// Creates the producers and consumers of a benchmark with Kafka's Java client.
 public final class KafkaClientLibrary implements ClientLibrary {
 
     @Override

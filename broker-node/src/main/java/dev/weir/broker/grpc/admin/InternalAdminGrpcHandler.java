@@ -57,7 +57,8 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /// Implements the internal gRPC services through which other nodes read this node's status and disk
-/// usage, manage its quarantine and salvage its replicas. Thread-safe.
+/// usage, manage its quarantined records, and rebuild its damaged replicas (`weir topic salvage`).
+/// Thread-safe.
 ///
 /// @param statusCalls runs the status and usage calls
 /// @param adminCalls runs the storage and salvage calls

@@ -18,7 +18,8 @@ import dev.weir.broker.security.RequestedTopic;
 import java.util.List;
 import java.util.Optional;
 
-/// Converts the protobuf messages that preview, list and acknowledge losses of records.
+/// Converts the protobuf messages of the admin RPCs with which an operator previews, lists and
+/// acknowledges a possible loss of records, such as that of an unclean election.
 final class LossMessages {
 
     private LossMessages() {}

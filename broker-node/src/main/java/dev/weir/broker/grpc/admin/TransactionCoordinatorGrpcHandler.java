@@ -38,7 +38,7 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /// Implements the internal gRPC service through which other nodes reach this node's transaction
-/// coordinators and participants. Thread-safe.
+/// coordinators and the partitions that take part in transactions. Thread-safe.
 ///
 /// @param calls may run the handlers on the network thread, because they only queue events
 public record TransactionCoordinatorGrpcHandler(

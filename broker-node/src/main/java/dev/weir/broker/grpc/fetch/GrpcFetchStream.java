@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
 import java.nio.ByteBuffer;
 import java.util.OptionalInt;
 
-/// Connects one gRPC `Fetch` call to a [FetchStream]: decodes its requests and encodes its
-/// responses.
+/// Connects one gRPC `Fetch` call to a [FetchStream], which serves the records: decodes its
+/// requests and encodes its responses.
 final class GrpcFetchStream implements StreamObserver<FetchRequest>, FetchStream.Responder {
 
     private static final Logger LOG = LoggerFactory.getLogger(GrpcFetchStream.class);

@@ -22,8 +22,9 @@ import io.grpc.stub.StreamObserver;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Translates between a `Join` call and its [MemberStream]. For backpressure, the next request is
-/// read only when the previous one has been handled and the client is reading responses.
+/// Translates between the gRPC `Join` call of a consumer group member and its [MemberStream]. For
+/// backpressure, the next request is read only when the previous one has been handled and the
+/// client is reading responses.
 final class JoinStream
         implements StreamObserver<JoinRequest>, MemberStream.Listener, OpenStreamRegistry.Stream {
     private final ServerCallStreamObserver<JoinResponse> call;

@@ -19,9 +19,9 @@ import java.util.UUID;
 /// One gRPC produce request that was admitted to the memory budget, on a stream or in an `Append`
 /// call. It releases the memory and counts rejections; a subclass sends the response.
 ///
-/// For a request with an encoded batch it is the session's listener, and otherwise a
-/// [ReceiptCollector] reports to it in the same order. May be called on any thread and must not
-/// block.
+/// The outcome of a request with an encoded batch comes directly from the produce session. For
+/// other requests, a [ReceiptCollector] gathers the results and makes the same callbacks in the
+/// same order. The callbacks may run on any thread and must not block.
 public abstract class ProduceCall implements ProduceBatchListener {
 
     private final MemoryBudget budget;

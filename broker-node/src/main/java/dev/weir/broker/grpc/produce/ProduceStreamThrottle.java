@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 import java.util.function.IntConsumer;
 
 /// Applies `producer_byte_rate` to a [ProduceStream]. While the client exceeds its quota, the
-/// stream is not read, so its requests take no memory from the node's budget and their credit is
-/// returned later. The client is notified, so that it does not take the delay for a failure.
+/// stream is not read, so its requests take no memory from the node's budget and their flow-control
+/// credit is returned later. The client is notified, so that it does not take the delay for a
+/// failure.
 ///
 /// Thread-safe.
 final class ProduceStreamThrottle {

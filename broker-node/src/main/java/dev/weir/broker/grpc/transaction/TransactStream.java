@@ -21,8 +21,9 @@ import io.grpc.stub.StreamObserver;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Translates between a `Transact` call and its [TransactionSession]. For backpressure, the next
-/// request is read only when the session asks for it and the client is reading responses.
+/// Translates between a gRPC `Transact` call and the [TransactionSession] that runs the client's
+/// transactions. For backpressure, the next request is read only when the session asks for it and
+/// the client is reading responses.
 final class TransactStream
         implements StreamObserver<TransactRequest>,
                 TransactionSession.Listener,

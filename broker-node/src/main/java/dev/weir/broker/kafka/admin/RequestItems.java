@@ -10,8 +10,9 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
-/// The items of a request, converted for a service that reports an outcome for each. An item that
-/// cannot be converted fails alone.
+/// Converts the entries of a Kafka admin request into the values that a service takes. Each entry
+/// has its own result, so an entry that cannot be converted gets an error without failing the
+/// others.
 ///
 /// @param valid the converted items, in order
 /// @param errors the conversion error of each item of the request

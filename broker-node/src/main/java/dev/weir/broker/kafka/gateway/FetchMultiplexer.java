@@ -25,8 +25,10 @@ import java.util.TreeMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/// Runs one client connection's fetches against several partition leaders and merges the results.
-/// Fetch sessions are not supported. The client retries, because it needs a new leader's epoch.
+/// Serves the Fetch requests of a Kafka client that reaches the cluster only through this node
+/// (gateway mode). It sends each request on to the partition leaders and merges their results.
+/// Fetch sessions are not supported. Retries are left to the client, because it must learn a new
+/// leader's epoch.
 ///
 /// The client gets a response as soon as any node returns records or an error. Fetches at the other
 /// nodes stay in flight, and their results are used for the client's next fetch if it makes the

@@ -59,8 +59,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// Defines how the gateway splits, retries and merges each API that must reach a partition leader
-/// or a coordinator.
+/// Defines, for each Kafka API that must reach a partition leader or a coordinator, how a request
+/// is split and retried and how the responses are merged. A node uses these definitions in gateway
+/// mode, in which it relays client requests to the other nodes.
 ///
 /// @param handlers this node's handlers, configured to advertise a single broker
 public record GatewayApis(GatewayService service, KafkaHandlerRegistry handlers) {

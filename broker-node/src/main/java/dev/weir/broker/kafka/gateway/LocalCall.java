@@ -13,9 +13,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// A [KafkaCall] that runs part of a client's request on the gateway's own handlers. The response
-/// completes a future, to be merged with the other nodes' responses, instead of going to the
-/// client.
+/// The part of a Kafka request that this node serves itself while it relays the other parts to
+/// other nodes (gateway mode). The regular handler sees an ordinary [KafkaCall], but its response
+/// completes a future, so that it can be merged with the responses of the other nodes.
 ///
 /// @param result completes on the event loop. Cancelling it runs the handler's disconnect actions
 record LocalCall<R>(KafkaCall outer, RequestContext caller, CompletableFuture<Reply<R>> result)

@@ -9,7 +9,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.function.Function;
 
-/// Merges the responses of several nodes to the parts of one request.
+/// Builds the response to a Kafka request that was split among several nodes, by merging their
+/// responses.
 interface Merger<R> {
 
     /// Returns the merged response. The parts must not be used afterwards.

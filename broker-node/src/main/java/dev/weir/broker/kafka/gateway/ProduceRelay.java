@@ -24,7 +24,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Handles `Produce` by sending each batch to its partition's leader, at most once.
+/// Handles `Produce` in gateway mode, in which clients reach the cluster only through this node.
+/// Each batch is sent to its partition's leader at most once.
 ///
 /// The client retries, not the gateway: a batch that waited here for a new leader could overtake an
 /// earlier one whose error the client has not seen yet. For the same reason, an idempotent batch is

@@ -19,8 +19,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Sends the parts of one API's requests to their nodes: to the regular handler for this node, and
-/// through the connection's [GatewaySession] for the others. Event loop only.
+/// Delivers the parts of a Kafka request that has been split by leader or coordinator. The part for
+/// this node goes to the regular handler, and those for other nodes go through the connection's
+/// [GatewaySession]. An instance serves one API, and is used only on event loops.
 ///
 /// @param newResponse creates an empty response
 record Relay<Q extends ApiMessage, R extends ApiMessage>(

@@ -24,8 +24,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
-/// Splits the requests of one API by the nodes that serve their entries. Entries without a leader,
-/// including unknown and unauthorized ones, go to this node, whose handler reports the error.
+/// Splits a Kafka request into one part for each node that serves some of its entries, so that this
+/// node can relay the parts. Entries without a leader, including unknown and unauthorized ones, go
+/// to this node, whose handler reports the error.
 interface Splitter<Q extends ApiMessage> {
 
     /// Moves the entries of a request to `parts`.

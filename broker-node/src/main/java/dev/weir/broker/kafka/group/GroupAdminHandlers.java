@@ -25,7 +25,8 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/// Handles the requests that list, describe and delete the groups of this node.
+/// Handles the requests that list, describe and delete the consumer groups that this node
+/// coordinates.
 record GroupAdminHandlers(GroupService groups) {
     /// The first version that reports `GROUP_ID_NOT_FOUND`. Older versions report an unknown group
     /// as `Dead`, without an error.

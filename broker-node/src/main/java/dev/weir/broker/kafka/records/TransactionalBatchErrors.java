@@ -13,8 +13,9 @@ import java.util.UUID;
 /// ones leave a gap in the sequence numbers, and librdkafka aborts the transaction when it is told
 /// so. These batches therefore get the same retriable error.
 ///
-/// A batch that is refused after a timeout leaves a gap too, unless its client takes a new epoch.
-/// Repeating that error tells the application, as Kafka does, that it needs a new producer.
+/// The same applies after a batch is refused with `INVALID_PRODUCER_EPOCH`, as happens when its
+/// transaction has timed out. Later batches of that epoch get the same error, which tells the
+/// application, as Kafka does, that it needs a new producer.
 ///
 /// Thread-safe.
 final class TransactionalBatchErrors implements AutoCloseable {

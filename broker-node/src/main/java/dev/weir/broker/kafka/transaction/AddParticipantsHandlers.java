@@ -23,8 +23,8 @@ import java.util.ArrayList;
 import java.util.Map;
 import java.util.function.Function;
 
-/// Handles `AddPartitionsToTxn` and `AddOffsetsToTxn`, with which a client of the legacy protocol
-/// opens a transaction and names its participants.
+/// Handles `AddPartitionsToTxn` and `AddOffsetsToTxn`, with which a client without KIP-890 part 2
+/// opens a transaction and adds partitions and consumer groups to it.
 record AddParticipantsHandlers(LocalTransactionService transactions) {
 
     void addPartitions(AddPartitionsToTxnRequestData request, KafkaCall call) {

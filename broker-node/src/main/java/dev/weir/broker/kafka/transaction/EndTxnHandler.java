@@ -14,7 +14,8 @@ import org.apache.kafka.common.protocol.Errors;
 import java.util.concurrent.CompletableFuture;
 
 /// Handles `EndTxn`: commits or aborts a transaction. The response is sent when the decision is
-/// durable, and from version 5 on contains the identity for the next transaction (KIP-890).
+/// durable, and from version 5 on contains the producer id and epoch for the next transaction
+/// (KIP-890).
 record EndTxnHandler(LocalTransactionService transactions)
         implements KafkaApiHandler<EndTxnRequestData> {
 

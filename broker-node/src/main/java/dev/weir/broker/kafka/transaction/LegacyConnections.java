@@ -4,7 +4,12 @@ package dev.weir.broker.kafka.transaction;
 import dev.weir.broker.kafka.KafkaCall;
 import dev.weir.broker.transaction.core.ProducerConnection;
 
-/// Describes the connection of an AddPartitionsToTxn, AddOffsetsToTxn or EndTxn to the coordinator.
+/// Identifies the connection on which an AddPartitionsToTxn, AddOffsetsToTxn or EndTxn request has
+/// arrived.
+///
+/// Before KIP-890 part 2, these requests do not say which transaction they belong to. The
+/// coordinator therefore uses the connection to recognize a delayed request of an earlier
+/// transaction.
 final class LegacyConnections {
 
     /// kafkajs uses earlier versions, and treats `CONCURRENT_TRANSACTIONS` as fatal.

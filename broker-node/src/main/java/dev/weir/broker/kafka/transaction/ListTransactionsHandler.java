@@ -21,7 +21,8 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /// Handles `ListTransactions` (KIP-664). Clients ask every broker, so a node lists only the ids
-/// that it coordinates, unless it stands for the whole cluster.
+/// that it coordinates. In gateway mode, clients see only one broker, so it lists the ids of the
+/// whole cluster.
 record ListTransactionsHandler(TransactionService transactions, boolean isGateway)
         implements KafkaApiHandler<ListTransactionsRequestData> {
 

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// The records and group offsets that some topics of a backup lack. `create`, `verify` and
-/// `restore` all report them from here.
+/// Lists the records and group offsets that are missing from the selected topics of a backup. `weir
+/// backup create`, `verify` and `restore` all use it for their reports.
 ///
 /// @param missing the failures first
 /// @param heldOffsets null if the group offsets are those of the last run

@@ -3,7 +3,8 @@ package dev.weir.cli.backup.core;
 
 import dev.weir.common.StableConstants;
 
-/// Describes why a backup keeps a version of a topic that is no longer the current one.
+/// Marks an older copy of a topic that a backup still keeps, and gives the reason: the topic was
+/// deleted, or the cluster may have lost records that this copy has.
 ///
 /// @param sequence counts, from 1, the former versions that have the same name and run
 public record FormerVersion(Cause cause, int sequence) {

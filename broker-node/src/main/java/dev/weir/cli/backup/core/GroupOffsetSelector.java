@@ -12,15 +12,17 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/// Selects the group offsets that a run stores.
+/// Selects the consumer group offsets that a run of `weir backup create` stores.
 ///
-/// A group's application may have written to any topic. Offsets are therefore stored only if every
-/// topic of the backup has all records up to an end offset that was read after them. Otherwise the
-/// backup keeps the latest offsets for which that is true, and remembers the new ones as pending.
+/// An application that has committed an offset may have written its results to any topic. If a
+/// backup had the offset but not the results, the application would skip that input after a
+/// restore. Offsets are therefore stored only if every topic was copied up to an end offset that
+/// was read after them. Otherwise the backup keeps the latest offsets for which that is true, and
+/// remembers the new ones as pending.
 ///
 /// The kept offsets were checked against the topics of an earlier run. If a topic has been added or
-/// copied again since then and is cut short, they are marked as possibly ahead of it. They are not
-/// reset, because the backup may have their last copy.
+/// copied again since then and its copy is incomplete, the offsets are marked as possibly ahead of
+/// that topic. They are not reset, because the backup may have their last copy.
 public final class GroupOffsetSelector {
     private GroupOffsetSelector() {}
 

@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 import java.util.List;
 
-/// Records that the group offsets of a backup are older than its last run.
+/// Notes that the last run of a backup kept older consumer group offsets, because it could not read
+/// the current ones or could not copy all records written before them. See [GroupOffsetSelector].
 ///
 /// @param readAtMs the start of the run that read them, in milliseconds since the Unix epoch; 0 if
 ///   all groups are at the start of their partitions

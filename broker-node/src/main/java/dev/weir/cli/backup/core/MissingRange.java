@@ -5,7 +5,8 @@ import dev.weir.common.StableConstants;
 
 import org.jspecify.annotations.Nullable;
 
-/// Offsets of a partition that a run should have copied and could not. Every later run tries again.
+/// A range of offsets that `weir backup create` could not copy from a partition. Every later run
+/// tries to copy it again.
 ///
 /// @param fromOffset the first missing offset, inclusive
 /// @param toOffset the end of the range, exclusive; null if the end of the partition is unknown

@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The group offsets at one time, and the records that a backup needs before it may use them.
+/// Consumer group offsets that a backup has read but may not use yet. They become usable once the
+/// backup has all records that had been written when they were read. See [GroupOffsetSelector].
 ///
 /// @param readAtMs the start of the run that read them, in milliseconds since the Unix epoch
 /// @param offsets by topic ID, group and partition

@@ -17,7 +17,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.List;
 
-/// Tests the errors of batches whose leader did not respond to the gateway.
+/// Tests the errors that a producer gets when a node relays its batches to a leader that does not
+/// respond.
 class ProduceRelayTest {
 
     @ParameterizedTest

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.UUID;
 
-/// Tests the codes of transactional batches that follow a refused one.
+/// Tests the error codes of transactional batches that follow a refused one.
 class TransactionalBatchErrorsTest {
 
     private static final short LEGACY = 7;

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Map;
 
-/// Tests the rules by which a run updates a backup.
+/// Tests the rules by which `weir backup create` updates a backup's manifest.
 class BackupManifestTest {
     private static final BatchFingerprint LAST = new BatchFingerprint(10, 20, 3, 10, 77);
     private static final PartitionBackup PARTITION =

@@ -15,7 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/// Tests the offsets that successive runs store for a job that copies topic `in` to topic `out`.
+/// Tests the consumer group offsets that successive backups store for an application that copies
+/// topic `in` to topic `out`.
 class GroupOffsetSelectorTest {
     private BackupManifest manifest = BackupManifest.empty("cluster");
     private long inputStartOffset;

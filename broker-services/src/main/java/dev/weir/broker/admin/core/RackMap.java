@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Tells which nodes fail together. A node without a rack counts as a rack of its own. Immutable.
+/// Groups the nodes by rack, to determine which of them may fail together. A node without a rack
+/// counts as a rack of its own. Immutable.
 ///
 /// @param byNode the rack of each node that has one, by node id
 public record RackMap(Map<Integer, String> byNode) {

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
 
-/// The possible losses of records that no operator has acknowledged, as one caller may see them.
-/// Immutable.
+/// Lists the events that may have lost records, such as unclean elections, and that no operator has
+/// acknowledged yet. It shows only what the caller is authorized to see. Immutable.
 ///
 /// @param partitions the visible partitions, sorted by topic name and index; at most
 ///   [AcknowledgeLoss#MAX_PARTITIONS], so that one command can acknowledge them

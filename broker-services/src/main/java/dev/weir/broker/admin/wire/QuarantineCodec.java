@@ -25,8 +25,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 
-/// Converts the requests and responses of the quarantine RPCs to and from protobuf, and makes these
-/// calls to other nodes; see [PeerClient#call]. Stateless.
+/// Converts the requests and responses of the RPCs behind `weir quarantine` to and from protobuf,
+/// and makes these calls to other nodes; see [PeerClient#call]. Stateless.
 public final class QuarantineCodec {
 
     private static final Pattern TOKEN = Pattern.compile("(\\d{1,18}):(\\d{1,18}):(\\d{1,18})");

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
-/// The salvage operations of a replica on another node. They fail as described for
-/// [PeerClient#call].
+/// Calls another node to run the steps of a salvage, which rebuilds a partition from the intact
+/// parts of its damaged replicas. The calls fail as described for [PeerClient#call].
 public record RemoteReplicaSalvage(
         PeerClient peers, int nodeId, TopicIdPartition id, RequestContext caller)
         implements ReplicaSalvage {

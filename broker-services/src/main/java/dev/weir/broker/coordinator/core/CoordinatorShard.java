@@ -11,9 +11,9 @@ import java.util.List;
 ///   replay* ─▶ onLoaded ─▶ (handle | onMetadataChanged | tick | drain)* ─▶ close
 /// ```
 ///
-/// A shard changes its state at once and accumulates the resulting records and effects until the
-/// next [#drain]. Changes are never undone: if an append fails or a method throws, the runtime
-/// closes the shard and replays the log into a new one.
+/// A shard changes its state at once and accumulates the resulting records and effects, such as
+/// responses, until the next [#drain]. Changes are never undone: if an append fails or a method
+/// throws, the runtime closes the shard and replays the log into a new one.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 ///

@@ -8,7 +8,8 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Orders the keys of a shard by a time, so that a tick visits only those that are due.
+/// Orders a coordinator's keys, such as group ids, by deadline, so that the periodic check for
+/// timeouts visits only those that are due.
 ///
 /// Not thread-safe.
 public final class DeadlineIndex {

@@ -7,16 +7,18 @@ import dev.weir.log.DiskHeadroom;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Divides the space that a nearly full disk has left for a coordinator's logs among users and
-/// addresses (ADR 0047). All shards of a coordinator that depend on that disk, whether it is their
-/// own or a follower's, use the same instance.
+/// Keeps one client from using up the space that a nearly full disk has left for a coordinator's
+/// topic, such as `__consumer_offsets` (ADR 0047). All partitions of the topic that depend on that
+/// disk, whether it is the leader's or a follower's, use the same instance.
 ///
-/// As with [dev.weir.common.FairShare], an owner may use a fraction of what is free, so the
-/// heaviest owner is refused first. Its usage is what it has written recently, and for a request
-/// that adds state also the state that it has added, which compaction cannot free.
+/// Writes are counted by *owner*: the user, or without authentication the IP address. As with
+/// [dev.weir.common.FairShare], an owner may use only a fraction of the free space, so the heaviest
+/// one is refused first. An owner's *usage* is what it has written recently. For a request that
+/// adds state, usage also includes the state that the owner has added before, because compaction
+/// cannot free that.
 ///
-/// A follower stops appending while a leader on the same disk still has space. A request is
-/// admitted in either of two cases:
+/// Leaders may fill a disk further than followers may. A request is admitted in either of two
+/// cases:
 ///
 /// - It takes at most 1/2 of the *spare* space, and its owner's usage is at most 1/8 of it. Spare
 ///   space is what a follower could still append, less a margin and all owners' recent writes.

@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/// A [FairShare] for state that a node must also accept without admitting it.
+/// Divides a coordinator's memory among owners (users or clients) like a [FairShare], but tolerates
+/// owners that already hold more than their share.
 ///
 /// A coordinator loads all state of its partition, even if a node with a larger heap or an earlier
 /// version has admitted it. One owner can then hold more than the whole limit, which would leave

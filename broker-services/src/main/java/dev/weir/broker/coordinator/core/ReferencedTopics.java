@@ -8,8 +8,9 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.UUID;
 
-/// The topics to which a shard's state has referred since it was loaded. A metadata change concerns
-/// idle state only if it deletes one of them.
+/// Tracks the topics that the state in one coordinator partition has referred to since it was
+/// loaded. After a metadata change, the coordinator needs to revisit its idle groups or
+/// transactional ids only if one of these topics was deleted.
 ///
 /// Not thread-safe.
 public final class ReferencedTopics {

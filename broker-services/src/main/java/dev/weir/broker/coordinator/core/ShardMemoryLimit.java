@@ -10,11 +10,12 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
 
-/// Derives the memory limit of a coordinator's shards from the placement of its topic (ADR 0050).
+/// Computes how much memory the state of one shard, which is one partition of a coordinator's
+/// internal topic, may use (ADR 0050).
 ///
-/// Whichever nodes fail, a node leads only partitions of which it has a replica. Its memory is
-/// therefore divided by the most replicas that any node has, and the limit grows as the topic is
-/// spread over more nodes.
+/// In the worst case, a node leads every partition of which it has a replica. The coordinator's
+/// memory is therefore divided by the highest number of such replicas on any node, and the limit
+/// grows as the topic is spread over more nodes.
 ///
 /// A node with a smaller heap must be able to load what the leader has admitted, so the limit
 /// follows the smallest node with a replica of the topic. Heaps are compared by the replica limits

@@ -7,7 +7,8 @@ import dev.weir.metadata.record.FeatureLevelSet;
 import java.util.List;
 import java.util.Optional;
 
-/// Reports a partition's possible loss of records until an operator acknowledges it.
+/// Reports in `weir explain` that a partition may have lost records, for example in an unclean
+/// election, until an operator acknowledges that.
 public final class PartitionLossFinding {
 
     private PartitionLossFinding() {}

@@ -21,8 +21,8 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// Summarizes the [SecurityRecord]s of one metadata batch for the history. It never reads a
-/// verifier.
+/// Summarizes the changes to users, ACLs and quotas in one metadata batch, for the history of
+/// metadata changes that operators can list. It never reads password verifiers.
 final class SecurityChangeSummary {
     /// The number of changes that the detail names.
     private static final int MAX_LISTED = 20;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/// The calls that ask another node for an explanation.
+/// The gRPC calls that forward a request of `weir explain` to another node.
 @NullMarked
 package dev.weir.broker.explain.wire;
 

@@ -15,7 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Decides from one round of responses what a node with empty directories does next.
+/// Decides whether a node that starts with empty directories creates a new cluster, joins an
+/// existing one or keeps waiting. The input is one round of responses from the configured nodes.
 ///
 /// A new cluster needs the response of every configured node, not of a majority, because a node
 /// that does not respond may hold the only copy of an existing cluster.

@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Tracks the partitions that the classic members of a mixed group may be reading, so that no other
-/// member is assigned them.
+/// Tracks the partitions that classic members may still be reading in a group that also has members
+/// with server-side assignment (KIP-848), so that no other member is assigned them.
 ///
 /// **Invariant:** a partition is released only by a generation whose assignment is in the log. The
 /// next coordinator therefore restores no classic member with a partition that has another owner.

@@ -13,7 +13,8 @@ import java.util.Objects;
 import java.util.SequencedSet;
 import java.util.function.Predicate;
 
-/// The requests of one shard that wait for the outcome of a transaction, oldest first.
+/// Holds the requests that a group coordinator delays until it learns the outcome of a transaction,
+/// oldest first.
 ///
 /// An application learns that its transaction is committed before the group does. Its next request
 /// waits so that it sees the transaction's offsets.

@@ -11,7 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
 
-/// Divides the memory of one consumer group among the owners that have added to it.
+/// Tracks which owners (users or clients) are charged for the memory of one consumer group.
 ///
 /// Several users may have access to a group. If its creator paid for everything, another user could
 /// use up the creator's share. Each owner therefore pays for the growth that it causes. The owner

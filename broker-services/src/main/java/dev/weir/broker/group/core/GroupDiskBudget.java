@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Charges the changes of one shard's groups to the [DiskReserveShare] of its disk.
+/// Counts the writes to one partition of `__consumer_offsets` against each client's share of the
+/// remaining disk space ([DiskReserveShare]), so that one client cannot use up a nearly full disk.
 ///
 /// Not thread-safe: driven by its [GroupCoordinatorShard].
 final class GroupDiskBudget {

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Indexes the groups of a shard by the deadlines of their members and by the end of their
-/// retention.
+/// Indexes the consumer groups in one partition of `__consumer_offsets` by the deadlines of their
+/// members and by the end of their retention.
 ///
 /// Computing these times takes a pass over a group's members or offsets. A change therefore only
 /// marks the group, and the index is updated when it is read.

@@ -29,8 +29,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/// The transactions of all groups of one shard. Hosts a [TransactionParticipant] whose writes are
-/// pending offsets, and decides when to ask for an abort before the transaction's timeout:
+/// Tracks the transactions that commit offsets for the groups in one partition of
+/// `__consumer_offsets`. A [TransactionParticipant] exchanges the messages with their coordinators.
+///
+/// The offsets of an open transaction block the next consumer of their partitions. If the member
+/// that sent them has left, this class may therefore request an abort before the transaction times
+/// out:
 ///
 /// | The offsets came from | The abort is requested |
 /// |---|---|

@@ -6,9 +6,12 @@ import dev.weir.metadata.image.ClusterImage;
 import dev.weir.metadata.record.FeatureLevelSet;
 import dev.weir.metadata.record.PartitionState;
 
-/// Tracks whether a shard's log is known to have all committed records. A leader that has read its
-/// log from disk may lack some that a member of the ELR still has (ADR 0046). A confirmed log stays
-/// confirmed when the ISR shrinks, because a restart of its node also ends the shard.
+/// Tracks whether a group coordinator can be sure that its partition of `__consumer_offsets` has
+/// all committed records.
+///
+/// A leader that has restarted may have lost records that an eligible leader replica (ELR) still
+/// has, so its log must first be confirmed (ADR 0046). It then stays confirmed even if the ISR
+/// shrinks, because another restart would also discard this object.
 ///
 /// Not thread-safe: driven by its [GroupCoordinatorShard].
 final class LogConfirmation {

@@ -13,8 +13,8 @@ import dev.weir.metadata.record.FeatureLevelSet;
 import java.util.HashSet;
 import java.util.Optional;
 
-/// Passes a member's request to the part of its group that implements the member's protocol, and
-/// enforces the rules that concern both parts:
+/// Dispatches a group member's request by its protocol: classic, or with server-side assignment.
+/// One group can have members of both, so this class also enforces the rules for mixing them:
 ///
 /// - The protocols can be mixed only if the coordinator can do the work of the classic leader.
 /// - A member id or an instance id belongs to one member. A static member replaces its predecessor

@@ -11,10 +11,10 @@ import java.util.stream.Stream;
 /// Holds a node's [GroupMemoryBudget] for each partition of `__consumer_offsets`, and reports their
 /// usage.
 ///
-/// A node must load every partition that it leads, and clients choose the partition with their
-/// group ids. All limits therefore apply to a partition instead of a node. Whichever nodes have
-/// admitted the groups and their pending offsets, a node can then hold all partitions of which it
-/// has a replica.
+/// The limits apply to each partition instead of the whole node. A node must load every partition
+/// that it comes to lead, and a client can direct all its groups to one partition by its choice of
+/// group ids. With a limit for each partition, a node can always hold all partitions of which it
+/// has a replica, whichever leaders accepted their groups.
 ///
 /// Thread-safe, but only a partition's coordinator thread may use its budget.
 public final class NodeGroupMemory {

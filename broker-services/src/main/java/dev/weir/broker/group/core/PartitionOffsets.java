@@ -9,7 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// A group's committed offset and pending offsets for one partition. Immutable.
+/// A group's committed offset for one partition, and the offsets that open transactions have sent
+/// for it. Immutable.
 ///
 /// **Invariant:** as in Kafka, the committed offset is the one that was sent last among those of
 /// plain commits and committed transactions. The order in which transactions end does not matter.

@@ -15,8 +15,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/// The rules for the pending offsets of one group: which member may add them, which requests wait
-/// for them, and which of them have lost their member. [GroupTransactions] learns the outcomes.
+/// Manages one group's pending offsets, which are offsets sent by transactions that are still open.
+/// It decides which members may add them and which requests must wait for them, and finds those
+/// whose member has left. [GroupTransactions] learns whether the transactions commit.
 ///
 /// [PartitionOffsets] decides which of several offsets for a partition takes effect.
 ///

@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// Derives the [ClusterNotice]s about reassignments, decommissions, unlisted nodes and upgrades.
+/// Derives the informational messages of the health report ([ClusterNotice]) about reassignments,
+/// decommissions, unlisted nodes and upgrades.
 final class ClusterNotices {
 
     private ClusterNotices() {}

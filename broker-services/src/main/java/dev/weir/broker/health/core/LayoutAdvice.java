@@ -14,13 +14,14 @@ import dev.weir.metadata.record.FeatureLevelSet;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Checks whether the choice of voters and the racks of the nodes tolerate a failure, and collects
-/// the commands that correct them and the topics ([TopicLayoutNotices]). Unlike [FaultTolerance],
-/// it evaluates the assignment of voters and replicas, not their present state.
+/// Checks whether voters and replicas are placed so that the cluster tolerates the failure of a
+/// node or rack, and recommends commands that improve the placement. [TopicLayoutNotices] does this
+/// for topics. Unlike [FaultTolerance], it evaluates the assignment and not what is available now.
 ///
-/// Only a quorum that is needlessly small is a finding, because it makes the restart of one node
-/// stop the whole cluster, and one command always corrects it. Everything else may be deliberate or
-/// may need more machines, and is a notice. An instance serves one evaluation.
+/// Only a needlessly small quorum is reported as a health problem (a *finding*), because the
+/// restart of one node then stops the whole cluster, and one command always corrects it. Other
+/// weaknesses may be deliberate or may need more machines, so they are only informational
+/// *notices*. An instance serves one evaluation.
 final class LayoutAdvice {
     /// With fewer racks, one of them has at least half of the voters.
     private static final int MIN_TOLERANT_RACKS = 3;

@@ -12,11 +12,11 @@ import dev.weir.metadata.image.ClusterImage;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Checks cluster health for possible losses of records that no operator has acknowledged. All
-/// partitions share one finding.
+/// Reports a health problem for events that may have lost records, such as unclean elections, until
+/// an operator acknowledges them. One finding covers all affected partitions.
 ///
-/// These findings do not prevent readiness, because stopping a node does not make a past loss
-/// worse.
+/// These findings do not hold up a rolling restart, because stopping a node does not make a past
+/// loss worse.
 final class LossFindings {
 
     private static final String PREVIEW_COMMAND = "weir cluster acknowledge-loss --dry-run";

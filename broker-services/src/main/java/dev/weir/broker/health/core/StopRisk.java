@@ -7,8 +7,8 @@ import dev.weir.metadata.config.TopicReplicationConfig;
 import java.util.ArrayList;
 import java.util.TreeMap;
 
-/// The effect of one more node failure while a node is stopped. It complements [SafeToStopResult],
-/// which considers only the stop itself.
+/// Describes what would become unavailable if another node failed while a given node is stopped. It
+/// complements [SafeToStopResult], which considers only the stop itself.
 ///
 /// @param partitions the highest number of the stopped node's partitions that the failure of one
 ///   other node would take below `min.insync.replicas`

@@ -10,10 +10,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Finds the recently written partitions for [Heartbeat#writtenPartitions], by comparing log end
-/// offsets between samples. An append therefore costs nothing extra.
+/// Finds the partitions that were written recently, which a broker reports in its heartbeats
+/// ([Heartbeat#writtenPartitions]) so that the controller fails them over first. It compares
+/// periodic samples of the log end offsets, and so adds no work to an append.
 ///
-/// Not thread-safe. Its size is that of the latest sample.
+/// Not thread-safe. Its memory use is proportional to the latest sample.
 public final class RecentWrites {
     /// How long a partition is reported after a write.
     static final long WINDOW_MS = 5_000;

@@ -8,8 +8,9 @@ import java.util.function.Predicate;
 /// The token buckets of a node's clients, by [ClientQuota.Scope].
 ///
 /// A default quota gives every client id or user its own bucket, so their number must be limited.
-/// Only full buckets are evicted, so eviction never cancels a debt. While the table is full, a
-/// user's further client ids share one bucket; at twice that size, further users share one too.
+/// Only full buckets are evicted, so a client that has exceeded its quota gains nothing from an
+/// eviction. While the table is full, a user's further client ids share one bucket; at twice that
+/// size, further users share one too.
 ///
 /// Not thread-safe. Times are monotonic milliseconds.
 public final class QuotaBuckets {

@@ -10,7 +10,8 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 
-/// The cluster metadata together with the sizes that the nodes have reported. Immutable.
+/// The input for planning reassignments: the cluster metadata, and the disk space and replica sizes
+/// that the nodes have reported. Immutable.
 ///
 /// @param nodes the reports by node id, without the nodes that are down or did not respond
 /// @param downForMs how long each fenced node has been down, without those for which it is unknown

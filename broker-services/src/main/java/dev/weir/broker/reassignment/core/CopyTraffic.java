@@ -12,8 +12,9 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/// Adds up the data that each node must send and receive, and estimates how long that takes at the
-/// nodes' catch-up throttles. The slowest node determines the duration.
+/// Estimates how long a set of reassignments takes. It adds up the data that each node must send
+/// and receive, and divides it by the node's replication throttle. The slowest node determines the
+/// duration.
 ///
 /// New writes do not count toward the throttle once a copy has started. A queued partition,
 /// however, grows until then. Not thread-safe.

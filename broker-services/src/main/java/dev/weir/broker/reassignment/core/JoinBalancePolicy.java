@@ -10,7 +10,8 @@ import dev.weir.metadata.record.BrokerMembership;
 
 import java.util.List;
 
-/// Decides when the cluster is balanced for the nodes that have joined it. Not thread-safe.
+/// Decides when to start moving replicas automatically to nodes that have newly joined the cluster.
+/// Not thread-safe.
 public final class JoinBalancePolicy {
     /// How long the joining nodes must stay the same, so that nodes that are started together get
     /// one plan.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.reassignment.core;
 
-/// One node in a [ReplicaLayout], with the load that the layout currently gives it. Not
-/// thread-safe.
+/// One node in the reassignment planner's working model ([ReplicaLayout]), with the load of the
+/// replicas that are currently planned for it. Not thread-safe.
 final class LayoutNode {
     private final int id;
     private final int rack;

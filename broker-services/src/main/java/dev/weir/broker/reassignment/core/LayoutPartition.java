@@ -9,8 +9,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// One partition in a [ReplicaLayout]. Changing its replicas updates the load of their nodes. Not
-/// thread-safe.
+/// One partition in the reassignment planner's working model ([ReplicaLayout]). Changing its
+/// replicas updates the load of their nodes. Not thread-safe.
 final class LayoutPartition {
     private final TopicIdPartition id;
     private final int topic;

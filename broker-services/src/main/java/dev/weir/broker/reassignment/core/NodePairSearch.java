@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiPredicate;
 
-/// Repeatedly shifts load from the most loaded node to the least loaded node that can take it. A
-/// pair of nodes that has failed once is not tried again. An instance serves one search.
+/// The search loop with which the planner balances replicas. It repeatedly shifts load from the
+/// most loaded node to the least loaded node that can take it. A pair of nodes that has failed once
+/// is not tried again. An instance serves one search.
 final class NodePairSearch {
     private final List<LayoutNode> nodes;
     private final Comparator<LayoutNode> byLoad;

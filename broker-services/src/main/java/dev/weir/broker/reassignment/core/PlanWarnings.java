@@ -13,8 +13,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/// Describes the drawbacks of a plan and the goals that it does not meet. There is one warning for
-/// each kind of problem or node, however many partitions it affects. An instance serves one plan.
+/// Describes the drawbacks of a reassignment plan and the goals that it does not meet. There is one
+/// warning for each kind of problem or node, however many partitions it affects. An instance serves
+/// one plan.
 final class PlanWarnings {
     /// The health check reports a fuller disk.
     private static final int NEARLY_FULL_PERCENT = 90;

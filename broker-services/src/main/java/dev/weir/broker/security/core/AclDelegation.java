@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/// Decides which ACLs a user may create and delete through its `GRANT` permissions.
+/// Decides which ACLs a delegated administrator may create and delete. Such a user has `GRANT`, an
+/// ACL operation that Weir adds to Kafka's, on some resources.
 ///
 /// The user needs `GRANT`, and every operation that the ACL allows or denies, on all resources that
 /// the ACL covers. It needs these operations from all hosts that the ACL covers. No change can

@@ -9,11 +9,13 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// Limits the heap that the reports of consumer groups take on the node that collects them.
+/// Limits the memory that a node needs to collect the status of all consumer groups from their
+/// coordinators.
 ///
-/// The coordinators' limits do not suffice: a report can be larger than its group, and the
-/// collecting node can be smaller than the coordinators. That node therefore divides its memory
-/// among them, and each omits its largest groups until the rest fits. Stateless.
+/// The coordinators' own memory limits do not suffice: a group's report can be larger than its
+/// state, and the collecting node can have a smaller heap. That node therefore gives each
+/// coordinator a size limit, and the coordinator omits its largest groups until its report fits.
+/// Stateless.
 public final class GroupReportLimit {
     // The estimates include the GroupLag that is derived from a report.
     private static final int GROUP_BYTES = 700;

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
-/// Recognizes the requests of a legacy client that may have been delayed on an abandoned
-/// connection.
+/// Keeps a delayed request from ending or opening the wrong transaction, for clients without
+/// KIP-890 part 2.
 ///
-/// Such a request does not name its transaction, and could end or open a later one. A request on
-/// another connection than the previous one is therefore refused once. Only a live client repeats
-/// it.
+/// These clients use one epoch for all their transactions, so a request that was delayed on an
+/// abandoned connection looks like a current one. If a request arrives on a different connection
+/// than the previous one, it is therefore refused once with a retriable error. A client retries
+/// only a request that it is still waiting for.
 ///
-/// Some clients never repeat it. Their request is accepted on a connection that is newer than all
-/// that this coordinator has seen, because a client normally abandons a connection for a new one.
+/// Some clients do not retry that error. Their request is accepted if its connection is the newest
+/// on which this coordinator has seen the client, because a client normally abandons a connection
+/// for a newer one.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class DelayedRequestFilter {

@@ -8,8 +8,9 @@ import dev.weir.replica.core.TransactionRejection;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// The protocol in which each transaction has its own epoch, and begins with its first write
-/// (KIP-890 part 2). Every decision assigns the next identity.
+/// Implements the coordinator's rules for clients that use a new producer epoch for each
+/// transaction (KIP-890 part 2). A transaction begins with its first write, and every commit or
+/// abort assigns the producer id and epoch for the next one.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 record EpochPerTransactionProtocol(TransactionDecisions decisions, ShardContext context)

@@ -10,11 +10,13 @@ import java.util.NavigableMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// Applies an action to the matching transactional ids of a shard, a limited number at a time.
+/// Applies an action to the matching transactional ids in one partition of `__transaction_state`, a
+/// limited number at a time.
 ///
-/// The records and messages for all ids at once would take several times the memory of the packed
-/// ids, and would delay the requests of other clients (KAFKA-13099). A scan therefore pauses after
-/// [#MAX_IDS_PER_APPEND] ids, until their records have been passed to the log.
+/// Processing all ids at once would create records and messages that take several times the memory
+/// of the ids themselves, and would delay the requests of other clients (KAFKA-13099). A scan
+/// therefore pauses after [#MAX_IDS_PER_APPEND] ids, until their records have been passed to the
+/// log.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class IncrementalScan {

@@ -10,8 +10,9 @@ import dev.weir.replica.core.TransactionRejection;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// The protocol in which a client keeps one epoch for all its transactions, and opens each by
-/// adding participants (KIP-98).
+/// Implements the coordinator's rules for clients without KIP-890 part 2. Such a client keeps one
+/// producer epoch for all its transactions, and opens each with AddPartitionsToTxn or
+/// AddOffsetsToTxn (KIP-98).
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class LegacyProtocol implements TransactionProtocol {

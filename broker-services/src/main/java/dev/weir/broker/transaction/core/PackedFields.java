@@ -10,9 +10,9 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// A compact sequence of numbers, in which the coordinator keeps a transactional id between its
-/// events. Fields are read in the order in which they were written. The bytes never leave the
-/// process, so the format may change freely.
+/// A compact encoding of a sequence of numbers. To save heap, the transaction coordinator keeps the
+/// state of a transactional id in this form between requests. Fields are read in the order in which
+/// they were written. The bytes never leave the process, so the format may change freely.
 ///
 /// Not thread-safe.
 final class PackedFields {

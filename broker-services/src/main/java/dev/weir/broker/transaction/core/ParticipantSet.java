@@ -17,13 +17,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToLongFunction;
 
-/// The participants of one transactional id, with their registrations and the outcomes that they
-/// have acknowledged. Registrations are durable. Acknowledgements are not, so a new coordinator
-/// sends the outcomes again.
+/// Tracks the *participants* of one transactional id: the partitions and group coordinators that
+/// must be told whether its transactions commit or abort.
 ///
-/// A participant is *retired* if it still needed outcomes when an instance began to use the legacy
-/// protocol. It has no grant for that instance, so it takes no part in legacy transactions until
-/// the client adds it. It is removed when it has acknowledged all other outcomes.
+/// A participant registers before it accepts writes, and acknowledges each outcome. Registrations
+/// are durable. Acknowledgements are not, so a new coordinator sends the outcomes again.
+///
+/// A producer that uses the [LegacyProtocol] may take over the id while a participant still needs
+/// earlier outcomes. That participant is then *retired*: it takes no part in the new producer's
+/// transactions unless the producer adds it, and it is removed once it has acknowledged the earlier
+/// outcomes.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class ParticipantSet {

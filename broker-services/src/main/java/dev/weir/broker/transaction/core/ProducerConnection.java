@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.weir.broker.transaction.core;
 
-/// The connection on which a request of a legacy client has reached this node.
+/// Identifies the connection on which a transactional producer's request has arrived.
+/// [DelayedRequestFilter] uses it to recognize requests from a connection that the client has
+/// abandoned.
 ///
 /// @param number higher for a connection that the node has accepted later
 /// @param canRetry whether the client is known to repeat the request after

@@ -16,8 +16,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
 
-/// The state that all transactional ids of a shard share: the metadata, the time, the producer id
-/// counter, the memory in use, and the output since the last drain.
+/// The state that all transactional ids in one partition of `__transaction_state` share: the
+/// metadata, the time, the producer id counter, the memory in use, and the records and responses
+/// that the coordinator runtime has not collected yet.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class ShardContext {

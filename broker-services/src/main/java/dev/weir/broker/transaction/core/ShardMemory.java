@@ -14,7 +14,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/// Divides the memory of one [TransactionShard] among the owners of its transactional ids.
+/// Divides the memory for one partition of `__transaction_state` (a [TransactionShard]) among the
+/// users and clients that have created its transactional ids.
 ///
 /// Each shard has its own [FairShare], because a client can choose ids that all belong to one
 /// shard. Not thread-safe: used only on the coordinator thread.

@@ -10,8 +10,9 @@ import dev.weir.replica.core.TransactionMessage;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// Holds the durable state of one transactional id and the timeout of its open transaction. Stores
-/// each decision, and sends its outcome until all participants have acknowledged it.
+/// Holds the durable state of one transactional id and the timeout of its open transaction. It
+/// stores each decision to commit or abort, and resends the decision until all partitions and
+/// groups in the transaction have acknowledged it.
 ///
 /// Not thread-safe: used only on the coordinator thread.
 final class TransactionDecisions {

@@ -5,7 +5,8 @@ import dev.weir.broker.coordinator.core.CoordinatorShard;
 import dev.weir.replica.core.ProducerIdentity;
 import dev.weir.replica.core.TransactionMessage;
 
-/// An output of the transaction coordinator, delivered after all earlier records are committed.
+/// A response or message that the transaction coordinator wants to send. It is delivered only after
+/// all records that the coordinator wrote before it are committed.
 public sealed interface TransactionEffect extends CoordinatorShard.Effect {
     @Override
     default long recipient() {

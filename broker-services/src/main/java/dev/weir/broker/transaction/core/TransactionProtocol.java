@@ -7,9 +7,10 @@ import dev.weir.replica.core.TransactionRejection;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/// The rules that differ between the two protocols of transactional producers. The methods receive
-/// only requests and queries with the id's current identity. [TransactionalIdCoordinator] has the
-/// state table.
+/// The coordinator's rules that differ between clients with KIP-890 part 2
+/// ([EpochPerTransactionProtocol]) and without it ([LegacyProtocol]). The methods are called only
+/// for requests that have the transactional id's current producer id and epoch.
+/// [TransactionalIdCoordinator] has the state table.
 sealed interface TransactionProtocol permits EpochPerTransactionProtocol, LegacyProtocol {
 
     /// Responds to a request to add participants.

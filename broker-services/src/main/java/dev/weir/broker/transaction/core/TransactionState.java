@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/// The durable state of one transactional id, apart from its participants.
+/// The durable state of one transactional id, apart from the partitions and groups in its
+/// transactions, which [ParticipantSet] tracks.
 ///
 /// @param identity the identity with which the producer writes now
 /// @param previousProducerId the producer id before its epochs last ran out, or -1

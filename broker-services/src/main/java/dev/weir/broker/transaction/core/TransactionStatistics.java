@@ -5,7 +5,8 @@ import dev.weir.common.ResourceOwner;
 
 import java.util.Optional;
 
-/// The totals over the transactional ids of one or more shards.
+/// Aggregate statistics about the transactional ids in one or more partitions of
+/// `__transaction_state`.
 ///
 /// @param openCount the ids with a transaction that the coordinator knows to be open
 /// @param endingCount the ids with an outcome that some participant has not acknowledged

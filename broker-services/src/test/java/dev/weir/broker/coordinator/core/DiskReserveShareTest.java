@@ -9,7 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Tests the division of a full disk's reserve, on a disk that is never compacted.
+/// Tests how the space that a nearly full disk has left for a coordinator is divided among clients,
+/// if compaction never frees any.
 class DiskReserveShareTest {
 
     private static final int MIB = 1 << 20;

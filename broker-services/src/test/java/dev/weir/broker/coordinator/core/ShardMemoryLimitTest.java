@@ -15,7 +15,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// Tests that a node has memory for all partitions of which it has a replica.
+/// Tests that the memory limit for each partition of a coordinator's topic lets a node load all
+/// partitions of which it has a replica.
 class ShardMemoryLimitTest {
     @ParameterizedTest
     @CsvSource({

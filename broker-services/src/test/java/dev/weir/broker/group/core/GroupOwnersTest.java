@@ -34,7 +34,7 @@ import java.util.TreeSet;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
-/// Tests that the memory for consumer groups is divided among their owners.
+/// Tests that the memory for consumer groups is divided among the users and clients that use them.
 class GroupOwnersTest {
 
     private static final long LIMIT_BYTES = 200_000;

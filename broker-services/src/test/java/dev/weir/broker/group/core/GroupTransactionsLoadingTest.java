@@ -23,7 +23,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/// Tests a group shard that receives an outcome while its node is alone in the ISR.
+/// Tests a group coordinator that learns the outcome of a transaction while its node is the only
+/// in-sync replica of its `__consumer_offsets` partition.
 class GroupTransactionsLoadingTest {
 
     private static final TopicIdPartition T0 = partition("t", 0);

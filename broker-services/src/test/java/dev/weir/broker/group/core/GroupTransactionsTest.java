@@ -44,7 +44,8 @@ import java.util.UUID;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 
-/// Tests the offsets of transactions in a group shard, with a scripted transaction coordinator.
+/// Tests how the group coordinator handles transactional offset commits, with a scripted
+/// transaction coordinator.
 class GroupTransactionsTest {
 
     private static final TopicIdPartition T0 = partition("t", 0);

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Tests that groups without members, which ticks and most metadata changes skip, still follow the
-/// changes that concern them.
+/// Tests that groups without members still react to the changes that concern them, although the
+/// coordinator skips them in its periodic checks and for most metadata changes.
 class IdleGroupsTest {
     private final GroupFixture groups = new GroupFixture();
 

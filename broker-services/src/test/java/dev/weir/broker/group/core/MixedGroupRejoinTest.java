@@ -25,7 +25,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Tests members that join a mixed group again, with their member id or their instance id.
+/// Tests members that rejoin with their member id or instance id, in a group that has both classic
+/// members and members with server-side assignment.
 class MixedGroupRejoinTest {
 
     private static final int PARTITIONS = 6;

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/// Tests the memory limits for pending offsets, with the limits of the default heap.
+/// Tests the memory limits for the offsets of open transactions, at the default heap size.
 class PendingOffsetMemoryTest {
 
     private static final int OFFSETS_PARTITIONS = 24;

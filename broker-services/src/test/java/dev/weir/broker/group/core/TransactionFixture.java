@@ -14,7 +14,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/// One transactional producer and its coordinator, as the shard of a [GroupFixture] sees them.
+/// Simulates a transactional producer and its transaction coordinator for the group coordinator in
+/// a [GroupFixture].
 public final class TransactionFixture {
 
     public static final MemberIdentity NO_MEMBER = new MemberIdentity("", "", -1);

@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.UUID;
 
-/// Tests that a possible loss of records degrades the health until it is acknowledged.
+/// Tests that a possible loss of records degrades the cluster's health until an operator
+/// acknowledges it.
 class LossHealthTest {
 
     private static final UUID TOPIC_ID = new UUID(7, 7);

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.IntUnaryOperator;
 
-/// Tests which partitions a heartbeat reports as written.
+/// Tests which partitions a broker's heartbeat reports to the controller as recently written.
 class RecentWritesTest {
     private final RecentWrites writes = new RecentWrites();
 

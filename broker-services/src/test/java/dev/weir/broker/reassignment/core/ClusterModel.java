@@ -32,8 +32,8 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// A mutable cluster for the tests of the planner: its metadata, and the sizes that its nodes
-/// report. Nodes are numbered from 1.
+/// A mutable cluster for the tests of the reassignment planner: its metadata, and the sizes that
+/// its nodes report. Nodes are numbered from 1.
 final class ClusterModel {
     static final long MB = 1_000_000;
     static final long GB = 1_000_000_000;

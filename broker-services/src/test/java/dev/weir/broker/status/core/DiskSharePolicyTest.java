@@ -7,7 +7,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Tests which owners a nearly full disk rejects.
+/// Tests whose writes a nearly full disk rejects, depending on how much of the disk each user
+/// holds.
 class DiskSharePolicyTest {
 
     private static final long MB = 1_000_000;

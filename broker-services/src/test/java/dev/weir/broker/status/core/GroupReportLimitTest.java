@@ -19,7 +19,8 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/// Tests which groups a node reports to a collector with limited memory.
+/// Tests which consumer groups a coordinator includes in its status report when the requesting node
+/// has too little memory for all of them.
 class GroupReportLimitTest {
     @Test
     void largestGroupsAreOmitted() {

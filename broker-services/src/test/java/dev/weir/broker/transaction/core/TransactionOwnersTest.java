@@ -21,7 +21,8 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Tests that the memory of one shard is divided among the owners of its transactional ids.
+/// Tests that the memory for one partition of `__transaction_state` is divided among the users and
+/// clients that create transactional ids.
 class TransactionOwnersTest {
 
     private static final long MAX_BYTES = 200_000;

@@ -26,8 +26,9 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.LongFunction;
 
-/// Connects a [TransactionShard] with real participants through a queue of messages that a test can
-/// deliver, drop or replay. Logs commit at once.
+/// Connects a transaction coordinator ([TransactionShard]) with the real transaction logic of
+/// partitions, through a queue of messages that a test can deliver, drop or replay. Logs commit at
+/// once.
 final class TransactionProtocolFixture {
     static final String ID = "billing";
     static final int TIMEOUT_MS = 10_000;

@@ -26,7 +26,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/// Tests the rules of the transaction protocol, on the coordinator and participants together.
+/// Tests the rules of the transaction protocol, with the coordinator and the participating
+/// partitions running together.
 class TransactionProtocolTest {
     private final TransactionProtocolFixture cluster =
             new TransactionProtocolFixture(Long.MAX_VALUE);

@@ -21,7 +21,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/// Tests that a shard's memory stays bounded, and that a full shard recovers.
+/// Tests that the transaction coordinator's memory for one partition of `__transaction_state` stays
+/// bounded, and that it recovers after reaching the limit.
 class TransactionShardLimitsTest {
 
     private static final long WEEK_MS = 7 * 24 * 3_600_000L;

@@ -20,7 +20,8 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 
-/// Tests that packing a transactional id loses nothing.
+/// Tests that the state of a transactional id is unchanged by conversion to its compact in-memory
+/// form and back.
 class TransactionalIdTableTest {
     private static final String ID = "billing";
 

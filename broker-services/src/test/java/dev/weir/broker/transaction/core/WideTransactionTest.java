@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 
-/// Tests transactions with so many participants that they are not scanned after every message.
+/// Tests transactions that span so many partitions that the coordinator does not scan them all
+/// after every message.
 class WideTransactionTest {
 
     private final TransactionProtocolFixture cluster = new TransactionProtocolFixture(1L << 30);

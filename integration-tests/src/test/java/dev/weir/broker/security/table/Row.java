@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 
-/// One request of the authorization table.
+/// One request whose authorization [AuthorizationTableTest] checks.
 ///
 /// @param api the full name of a gRPC method, or the name of a `KafkaApi`
 /// @param request builds the request, or the first messages of a stream, for a subject

@@ -33,7 +33,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/// Sends the requests of the authorization table to one node, from one local address.
+/// Sends the requests of [AuthorizationTableTest] to one node, from one local address.
 final class TableClient implements AutoCloseable {
 
     /// Everything that a node returned for a request.

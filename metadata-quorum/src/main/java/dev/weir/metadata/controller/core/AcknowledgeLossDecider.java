@@ -12,8 +12,12 @@ import dev.weir.metadata.record.PartitionState;
 import java.util.ArrayList;
 import java.util.OptionalLong;
 
-/// Handles [AcknowledgeLoss]: stores each acknowledgement that names the current, unacknowledged
-/// epoch of its partition or of the quorum, and ignores the others.
+/// Handles [AcknowledgeLoss], with which an operator accepts that an unclean election or a quorum
+/// recovery may have lost records.
+///
+/// An acknowledgement identifies the event by its epoch. It is stored only if that is the latest
+/// such event and is not acknowledged yet, so that it cannot cover a later loss. Others are
+/// ignored.
 final class AcknowledgeLossDecider {
 
     private AcknowledgeLossDecider() {}

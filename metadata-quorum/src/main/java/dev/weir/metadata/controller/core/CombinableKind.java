@@ -6,8 +6,8 @@ import dev.weir.metadata.controller.core.ControllerCommand.SecurityCommand;
 
 import java.util.Optional;
 
-/// The kinds of commands that can be parts of a [ControllerCommand.Combined]. Kinds are not mixed,
-/// so that the metadata history can describe each batch as one change.
+/// The kinds of controller commands that a node may batch into one [ControllerCommand.Combined].
+/// Kinds are not mixed, so that the metadata history can describe each batch as one change.
 public enum CombinableKind {
     CREATE_TOPIC,
     DELETE_TOPIC,

@@ -15,7 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/// Handles [ControllerCommand.Combined]: decides its parts until the metadata batch is full.
+/// Handles [ControllerCommand.Combined], which carries several controller commands, its *parts*. It
+/// processes them in order until their records fill one metadata batch.
 ///
 /// Parts that are rejected or only validated write no records, but still take time. The decision
 /// therefore also ends after [#MAX_VISITED_PARTITIONS]. The remaining parts are sent again, and

@@ -8,7 +8,8 @@ import dev.weir.metadata.record.ReplicasChanged;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// Divides the records of a command that exceed the size of a metadata batch.
+/// Splits the records of a controller command into several metadata batches if they do not fit into
+/// one.
 ///
 /// The controller may fail after any batch. The changes of partitions therefore come first, and the
 /// records that say that the command has happened, such as a registration, come last. A partial

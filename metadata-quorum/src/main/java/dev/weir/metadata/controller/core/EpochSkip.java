@@ -10,10 +10,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/// Skips the leader epochs and producer ids that the logs of some nodes may contain, in case the
-/// metadata was rolled back (ADR 0045).
+/// Advances leader epochs and producer ids by a large step when the controller cannot rule out that
+/// its metadata was restored from an older copy (ADR 0045). Otherwise it could assign values that
+/// the logs of some nodes already contain.
 ///
-/// The distance is random, because the lost metadata may have made a skip from the same state.
+/// The size of the step is random, because the metadata that was lost may have made such a step
+/// from the same state.
 final class EpochSkip {
 
     static final int MIN_EPOCHS = 2_000;

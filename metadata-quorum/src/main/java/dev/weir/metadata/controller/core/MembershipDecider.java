@@ -17,8 +17,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/// Decides the changes of [BrokerMembership]: those that [ChangeMembership] requests, and those
-/// that follow from a registration or an upgrade.
+/// Moves brokers through the stages of joining and leaving the cluster ([BrokerMembership]). It
+/// decides the changes that [ChangeMembership] requests, and those that follow from a registration
+/// or an upgrade.
 final class MembershipDecider {
 
     private static final ControllerDecision UNCHANGED =

@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Selects the partitions that [PartitionLeaderElector#reconcile] may change, at a small fraction
-/// of its cost. A partition stays as it is unless one of these conditions holds:
+/// Selects the partitions that may need a new leader or ISR, so that the controller does not have
+/// to run the much more expensive [PartitionLeaderElector#reconcile] on all of them. A partition is
+/// selected if one of these conditions holds:
 ///
 /// - It is [degraded][PartitionState#isDegraded], or a replica has a fault.
 /// - A member of its ISR is on a broker that is not active, or that has a failed directory.

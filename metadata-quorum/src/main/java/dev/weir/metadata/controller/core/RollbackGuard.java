@@ -21,10 +21,12 @@ import java.util.TreeSet;
 /// Keeps a controller whose metadata was restored from an older copy from assigning leader epochs
 /// and producer ids a second time (ADR 0045).
 ///
-/// After a *cold start*, in which no earlier controller has registered this node's process, only
-/// the positions of the observers can show a rollback. The controller makes no change until each
-/// observer has confirmed the metadata, or [EpochSkip] has been applied for those that have not. A
-/// sole voter first waits for the observers that may be running, because they all call it.
+/// A voter cannot tell a restore from a restart. Only the observers can reveal it, because their
+/// calls identify the last metadata that they have applied. The check runs after a *cold start*, in
+/// which a node becomes the controller before any other controller has registered its process. The
+/// controller then makes no change until each observer has either confirmed the metadata, or had
+/// the epochs of its partitions advanced by [EpochSkip]. A sole voter first waits for the observers
+/// that may be running, because they all call it.
 ///
 /// If more observers than half the number of voters prove a rollback, at any time, the controller
 /// makes no further change. One observer therefore cannot stop a quorum of several voters.

@@ -12,8 +12,9 @@ import dev.weir.metadata.record.MetadataRecord;
 import java.util.List;
 import java.util.Optional;
 
-/// Rejects topic configuration that would give one owner more than its [FairShare] of the memory
-/// for it. Every node keeps the configuration of all topics, including those that it does not host.
+/// Rejects topic configuration that would give one user more than its [FairShare] of the memory for
+/// topic configurations. Every node keeps the configuration of all topics, including those that it
+/// does not host.
 ///
 /// The owner of a topic pays for its configuration. The topics that no user owns have one common
 /// share, and internal topics are never rejected.

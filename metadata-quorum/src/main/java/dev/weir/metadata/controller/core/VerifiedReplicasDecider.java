@@ -8,8 +8,9 @@ import dev.weir.metadata.record.ReplicasChanged;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Handles [ReportVerifiedReplicas]: completes the reassignments that wait only for the reporting
-/// node to verify its replica.
+/// Handles [ReportVerifiedReplicas]. Before a reassignment reduces a partition to one existing
+/// replica, that replica's node must check its log for corruption. This class completes the
+/// reassignment when the node reports that the log is intact.
 final class VerifiedReplicasDecider {
 
     private VerifiedReplicasDecider() {}

@@ -8,7 +8,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 
-/// The node's certificates and TLS policy, as far as the quorum needs them.
+/// Supplies the node's certificates and TLS settings to the Raft transport of the metadata quorum.
 ///
 /// Implementations must be thread-safe and must not block.
 public interface QuorumTls {

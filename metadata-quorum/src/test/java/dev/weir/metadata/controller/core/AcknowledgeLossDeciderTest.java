@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.UUID;
 
-/// Tests that an acknowledgement covers exactly the loss that it names.
+/// Tests that an operator's acknowledgement of a possible loss of records applies only to the event
+/// that it names.
 class AcknowledgeLossDeciderTest {
 
     private final ClusterImage clean =

@@ -18,7 +18,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// Tests that the parts of a [ControllerCommand.Combined] share a batch and have their own results.
+/// Tests that the controller commands in a [ControllerCommand.Combined] are written in one metadata
+/// batch, and that each has its own result.
 class CombinedCommandDeciderTest {
     private final ControllerHarness log = ControllerHarness.withBrokers(3);
 

@@ -29,8 +29,9 @@ import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Tests decisions whose records exceed one metadata batch, on brokers with the highest node ids
-/// and the maximum number of replicas. The harness decodes every batch, which enforces its size.
+/// Tests controller commands whose records exceed one metadata batch, on brokers with the highest
+/// node ids and the maximum number of replicas. The harness decodes every batch, which enforces its
+/// size.
 class LargeDecisionTest {
 
     private static final int NODE = Integer.MAX_VALUE;

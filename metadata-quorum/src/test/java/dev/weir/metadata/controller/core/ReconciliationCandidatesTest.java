@@ -25,7 +25,8 @@ import java.util.OptionalInt;
 import java.util.Random;
 import java.util.TreeMap;
 
-/// Compares [ReconciliationCandidates] with running the elector on every partition.
+/// Tests that [ReconciliationCandidates] finds the partitions that need a new leader or ISR, by
+/// comparing it with running the leader election on every partition.
 class ReconciliationCandidatesTest {
 
     @Test

@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/// Tests a controller that starts from `copy`, which lacks the changes of `lost`. The topic has
-/// replicas on all five nodes.
+/// Tests a controller whose metadata was restored from an older copy. In the tests, `copy` is that
+/// older metadata, and `lost` has the later changes. The topic has replicas on all five nodes.
 class RollbackGuardTest {
     private static final List<Integer> SOLE = List.of(1);
     private static final List<Integer> THREE = List.of(1, 2, 3);

@@ -12,10 +12,11 @@ import java.util.function.BiPredicate;
 /// The partitions that a classic consumer has owned without interruption since before its latest
 /// assignment, each with the generation that assigned it. Immutable.
 ///
-/// A cooperative consumer (KIP-429) keeps processing its partitions during a rebalance, so its
-/// transaction can name a generation that has just ended. A partition counts as retained only if
-/// the member reported it as owned when it rejoined. An eager consumer reports none: it resumes at
-/// the committed offsets, and would repeat the records of such a transaction.
+/// A cooperative consumer (KIP-429) keeps processing its partitions during a rebalance, so it may
+/// commit transactional offsets with a generation that has just ended. That is safe for the
+/// partitions that it has retained. A partition counts as retained only if the member reported it
+/// as owned when it rejoined. An eager consumer reports none: it resumes at the committed offsets,
+/// and would repeat the records of such a transaction.
 final class RetainedPartitions {
     static final RetainedPartitions NONE = new RetainedPartitions(Map.of());
 
