@@ -48,7 +48,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/// Checks the broker's part of the fetch path in `docs/internals/architecture.md` against the call
+/// Checks the broker's part of the fetch path in `docs/internals/request-paths.md` against the call
 /// stacks of a fetch from a local partition.
 class FetchPathTest {
 
@@ -101,7 +101,7 @@ class FetchPathTest {
 
     @Test
     void documentListsAtMostSevenClasses() throws IOException {
-        var document = Files.readString(Path.of("../docs/internals/architecture.md"));
+        var document = Files.readString(Path.of("../docs/internals/request-paths.md"));
         var section = document.split("\n## Fetch path\n")[1].split("\n#")[0];
 
         var classes =
